@@ -294,7 +294,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   /** Reports a scrub that found one key missing on n2. */
   @Override
   public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
-    if (request.getBegin()) {
+    if (request.getStart()) {
       respond(reply, ScrubReport.newBuilder().setResult("running").build());
       return;
     }
@@ -302,9 +302,9 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
         Difference.newBuilder()
             .setKind("key")
             .setKey(ByteString.copyFromUtf8("user:1"))
-            .addWrong("n2")
+            .addDivergent("n2")
             .addAbsent("n2")
-            .setParties("n1, n3 | n2");
+            .setGroups("n1, n3 | n2");
     respond(
         reply,
         ScrubReport.newBuilder()

@@ -7,9 +7,9 @@ import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.View;
 import io.quorate.proto.v1.ClientFrame;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LeaseInfo;
@@ -20,10 +20,10 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.ServerFrame;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 
@@ -114,7 +114,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
   }
 
   private ReadReply read(ReadRequest request) {
-    var reply = ReadReply.newBuilder().setEvidence(responseHeader());
+    var reply = ReadReply.newBuilder().setHeader(responseHeader());
     return switch (request.getKindCase()) {
       case GET -> reply.setGet(cluster.get(node, request.getGet().getKey())).build();
       case MULTI_GET -> {
@@ -192,7 +192,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
     var start = request.getPage().isEmpty() ? request.getStart() : request.getPage();
     var all = cluster.store().range(start, request.getEnd());
     var limit = request.getLimit() == 0 ? PAGE_SIZE : Math.min(PAGE_SIZE, request.getLimit());
-    var page = ScanPage.newBuilder().setEvidence(responseHeader());
+    var page = ScanPage.newBuilder().setHeader(responseHeader());
     all.stream()
         .limit(limit)
         .map(kv -> request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)
@@ -203,8 +203,8 @@ final class FakeKv extends KvGrpc.KvImplBase {
     return page.build();
   }
 
-  private Evidence responseHeader() {
-    return Evidence.newBuilder()
+  private ResponseHeader responseHeader() {
+    return ResponseHeader.newBuilder()
         .setNode(node)
         .setRole(node.equals("n1") ? "leader" : "follower")
         .setEpoch(1)
@@ -216,8 +216,8 @@ final class FakeKv extends KvGrpc.KvImplBase {
         .build();
   }
 
-  private Token token() {
-    return Token.newBuilder()
+  private ConsistencyToken token() {
+    return ConsistencyToken.newBuilder()
         .setGroup(ByteString.copyFromUtf8("group"))
         .setEpoch(1)
         .setTerm(3)

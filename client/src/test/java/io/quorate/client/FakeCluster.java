@@ -5,10 +5,10 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.LeaseGrant;
@@ -25,10 +25,10 @@ import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ResolveResult;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.SessionResult;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.WriteReply;
@@ -311,8 +311,13 @@ final class FakeCluster implements AutoCloseable {
     return Reply.newBuilder().setWrite(write).build();
   }
 
-  private Token token() {
-    return Token.newBuilder().setGroup(GROUP).setEpoch(1).setTerm(term).setIndex(index).build();
+  private ConsistencyToken token() {
+    return ConsistencyToken.newBuilder()
+        .setGroup(GROUP)
+        .setEpoch(1)
+        .setTerm(term)
+        .setIndex(index)
+        .build();
   }
 
   private OperationResult apply(Operation operation) {
@@ -405,7 +410,7 @@ final class FakeCluster implements AutoCloseable {
   }
 
   private ReadReply read(FakeNode node, ReadRequest request) {
-    var reply = ReadReply.newBuilder().setEvidence(header(node));
+    var reply = ReadReply.newBuilder().setHeader(header(node));
     switch (request.getKindCase()) {
       case MULTI_GET -> {
         var results = MultiGetResult.newBuilder();
@@ -431,8 +436,8 @@ final class FakeCluster implements AutoCloseable {
     return result.build();
   }
 
-  private Evidence header(FakeNode node) {
-    return Evidence.newBuilder()
+  private ResponseHeader header(FakeNode node) {
+    return ResponseHeader.newBuilder()
         .setNode(node.name())
         .setRole(node == leader ? "leader" : node.isVoter() ? "follower" : "learner")
         .setTerm(term)
@@ -451,7 +456,7 @@ final class FakeCluster implements AutoCloseable {
   /** Returns a page of at most two pairs. The page token is the next key. */
   private ScanPage page(FakeNode node, ScanRequest scan) {
     var from = scan.getPage().isEmpty() ? scan.getStart() : scan.getPage();
-    var page = ScanPage.newBuilder().setEvidence(header(node));
+    var page = ScanPage.newBuilder().setHeader(header(node));
     for (var kv : keys.tailMap(from, true).values()) {
       if (!scan.getEnd().isEmpty()
           && keys.comparator() != null

@@ -305,7 +305,7 @@ final class FakeNode {
 
     @Override
     public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> out) {
-      out.onNext(PromotionReply.newBuilder().setTo(name).setDone(!request.getPlan()).build());
+      out.onNext(PromotionReply.newBuilder().setTo(name).setDone(!request.getDryRun()).build());
       out.onCompleted();
     }
 

@@ -66,7 +66,8 @@ class SessionReadsTest {
 
   private PutResult putWithUnmetConcern() {
     var now = other.kv().put("elsewhere", "and the write").write().token();
-    var token = io.quorate.proto.v1.Token.newBuilder().setEpoch(now.epoch()).setTerm(now.term());
+    var token =
+        io.quorate.proto.v1.ConsistencyToken.newBuilder().setEpoch(now.epoch()).setTerm(now.term());
     var write = WriteReply.newBuilder().setToken(token.setIndex(now.index()));
     var error = Error.newBuilder().setCode(ErrorCode.CONCERN_NOT_MET).setWrite(write);
     cluster.script((node, request) -> request.hasWrite() ? Reaction.error(error) : Reaction.SERVE);

@@ -203,7 +203,7 @@ class WriteOutcomeTest {
     var result =
         OperationResult.newBuilder()
             .setPut(io.quorate.proto.v1.PutResult.newBuilder().setVersion(5));
-    script(Reaction.error(unmet(result).setIndex(42).setWanted(3)), Reaction.SERVE);
+    script(Reaction.error(unmet(result).setIndex(42).setRequiredMembers(3)), Reaction.SERVE);
     var failed =
         assertThrows(
             ConcernNotMetException.class,

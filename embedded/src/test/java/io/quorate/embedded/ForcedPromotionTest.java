@@ -15,7 +15,7 @@ import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
@@ -127,8 +127,8 @@ class ForcedPromotionTest {
   }
 
   private void seal(PromotionClient promotionClient, String address, String name) {
-    var request = TakeOverRequest.newBuilder();
-    request.getLookBuilder().setBriefly(true);
+    var request = PromotionStepRequest.newBuilder();
+    request.getQueryBuilder().setBrief(true);
     var group = promotionClient.send(address, request.build(), TIMEOUT).join().getGroup();
     request.setClusterId(group.getGroupId());
     request

@@ -24,7 +24,7 @@ import io.quorate.client.RestorePoint;
 import io.quorate.client.RolledBackRecord;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteRequest;
@@ -216,7 +216,7 @@ class RollbackSafetyTest {
     var in = new ByteArrayInputStream(Files.readAllBytes(records));
     try (var out = Files.newOutputStream(records)) {
       while (in.available() > 0) {
-        var record = io.quorate.proto.v1.LostRecord.parseDelimitedFrom(in);
+        var record = io.quorate.proto.v1.RolledBackRecord.parseDelimitedFrom(in);
         record.toBuilder().clearOrigin().build().writeDelimitedTo(out);
       }
     }
@@ -272,8 +272,8 @@ class RollbackSafetyTest {
   private static void seal(String replica) {
     try (var channels = new NodeChannels()) {
       var promotionClient = new PromotionClient(channels);
-      var request = TakeOverRequest.newBuilder();
-      request.getLookBuilder().setBriefly(true);
+      var request = PromotionStepRequest.newBuilder();
+      request.getQueryBuilder().setBrief(true);
       var group = promotionClient.send(replica, request.build(), TIMEOUT).join().getGroup();
       request.setClusterId(group.getGroupId());
       request
@@ -288,11 +288,11 @@ class RollbackSafetyTest {
   private static long lastLogIndex(String node) {
     try (var channels = new NodeChannels()) {
       var promotionClient = new PromotionClient(channels);
-      var request = TakeOverRequest.newBuilder();
-      request.getLookBuilder().setBriefly(true);
+      var request = PromotionStepRequest.newBuilder();
+      request.getQueryBuilder().setBrief(true);
       request.setClusterId(
           promotionClient.send(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
-      request.getLookBuilder().setBriefly(false);
+      request.getQueryBuilder().setBrief(false);
       return promotionClient.send(node, request.build(), TIMEOUT).join().getLastIndex();
     }
   }

@@ -17,7 +17,7 @@ public final class ClusterCodec {
         .setRaft(node.raft())
         .setHttp(node.http())
         .setVersion(node.version())
-        .setIntended(node.intendedRole())
+        .setIntendedRole(node.intendedRole())
         .setJoining(node.joining())
         .build();
   }
@@ -30,7 +30,7 @@ public final class ClusterCodec {
         wire.getRaft(),
         wire.getHttp(),
         wire.getVersion(),
-        wire.getIntended(),
+        wire.getIntendedRole(),
         wire.getJoining());
   }
 
@@ -103,7 +103,7 @@ public final class ClusterCodec {
     return io.quorate.proto.internal.v1.SetReplicas.newBuilder()
         .setPrimary(replicas.primary())
         .addAllMembers(replicas.members().stream().sorted().toList()) // deterministic encoding
-        .setRule(replicas.rule())
+        .setWriteQuorum(replicas.rule())
         .setMode(replicas.mode())
         .setSyncQuorum(replicas.syncQuorum())
         .setForced(replicas.forced())
@@ -116,7 +116,7 @@ public final class ClusterCodec {
     return new ReplicaSet(
         wire.getPrimary(),
         Set.copyOf(wire.getMembersList()),
-        wire.getRule(),
+        wire.getWriteQuorum(),
         wire.getMode(),
         wire.getSyncQuorum(),
         wire.getForced(),

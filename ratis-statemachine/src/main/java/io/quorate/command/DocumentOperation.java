@@ -23,7 +23,7 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return collection.getTextsCount() > 0 ? Entry.TEXT_FIELDS : Entry.DOCUMENTS;
+      return collection.getTextFieldsCount() > 0 ? Entry.TEXT_FIELDS : Entry.DOCUMENTS;
     }
   }
 

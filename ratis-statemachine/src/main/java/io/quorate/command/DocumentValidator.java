@@ -1,10 +1,10 @@
 package io.quorate.command;
 
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.Values;
 import java.util.HashSet;
@@ -85,18 +85,18 @@ final class DocumentValidator {
           "vector dimension must be 1 to %d, or 0 for a collection without vectors; found %s"
               .formatted(Limits.DIMENSION, Integer.toUnsignedString(collection.getDimension())));
     }
-    if (collection.getMetric() == Metric.UNRECOGNIZED) {
+    if (collection.getMetric() == DistanceMetric.UNRECOGNIZED) {
       throw new InvalidCommandException(
           "metric " + collection.getMetricValue() + " is not supported by this version");
     }
     checkFieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
-    checkFieldNames("text fields", collection.getTextsList(), Limits.TEXT_FIELDS);
+    checkFieldNames("text fields", collection.getTextFieldsList(), Limits.TEXT_FIELDS);
     return Collection.newBuilder()
         .setName(collection.getName())
         .setDimension(collection.getDimension())
         .setMetric(collection.getMetric())
         .addAllIndexes(collection.getIndexesList())
-        .addAllTexts(collection.getTextsList())
+        .addAllTextFields(collection.getTextFieldsList())
         .build();
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param documents the number of documents in the collection, including those without a vector
  */
 public record DistinctVectors(
-    long collection, String name, int dimension, Metric metric, long documents)
+    long collection, String name, int dimension, DistanceMetric metric, long documents)
     implements IndexedContent {
 
   static DistinctVectors of(StoredCollection collection, StateReader state) {

@@ -4,7 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSize;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
-import io.quorate.proto.v1.Excerpt;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
@@ -121,18 +121,18 @@ public final class DocumentSearch {
     var result = SearchResult.newBuilder().setExact(exact);
     var size = new ReplySize();
     for (SearchHit match : found) {
-      List<Excerpt> excerpts =
+      List<Highlight> excerpts =
           textSearch == null || request.getIdsOnly() ? List.of() : textSearch.excerpts(match.id());
       Hit hit =
           Hit.newBuilder()
               .setScore(match.score())
               .setDistance(distance.applyAsDouble(match))
               .setDocument(document(match.id().utf8(), records.apply(match.id())))
-              .addAllExcerpts(excerpts)
+              .addAllHighlights(excerpts)
               .build();
-      hit.getExcerptsList()
+      hit.getHighlightsList()
           .forEach(
-              excerpt -> state.retain(3L * DecodedSize.OBJECT_BYTES * excerpt.getPiecesCount()));
+              excerpt -> state.retain(3L * DecodedSize.OBJECT_BYTES * excerpt.getFragmentsCount()));
       size.add(hit, hit.getDocument());
       if (size.isTooLarge()) {
         throw new InvalidCommandException(

@@ -73,7 +73,7 @@ public final class DocumentTable {
           0);
     }
     Collection options = create.collection().toBuilder().setCreateIndex(batch.index()).build();
-    if (options.getTextsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
+    if (options.getTextFieldsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
       options = options.toBuilder().setAnalyzer(2).build();
     }
     batch.put(

@@ -40,7 +40,7 @@ public sealed interface IndexedContent permits DistinctVectors, TextFields {
           if (found.options().getDimension() > 0) {
             all.add(DistinctVectors.of(found, state));
           }
-          if (found.options().getTextsCount() > 0) {
+          if (found.options().getTextFieldsCount() > 0) {
             all.add(TextFields.of(found, state));
           }
           return true;

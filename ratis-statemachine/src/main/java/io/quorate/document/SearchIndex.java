@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.proto.v1.Excerpt;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.store.Hash128;
 import java.util.List;
@@ -128,7 +128,7 @@ public interface SearchIndex {
         Runnable pause);
 
     /** Returns excerpts that highlight the query terms, at most one per field. */
-    List<Excerpt> excerpts(TextQuery query, SortedMap<String, List<String>> texts);
+    List<Highlight> excerpts(TextQuery query, SortedMap<String, List<String>> texts);
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.DistanceMetric;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -17,12 +17,12 @@ final class Similarity {
   private static final VarHandle FLOATS =
       MethodHandles.byteArrayViewVarHandle(float[].class, ByteOrder.LITTLE_ENDIAN);
 
-  private final Metric metric;
+  private final DistanceMetric metric;
   private final float[] vector;
   private final double[] query;
   private final double length;
 
-  Similarity(Metric metric, float[] vector) {
+  Similarity(DistanceMetric metric, float[] vector) {
     this.metric = metric;
     this.vector = vector;
     this.query = new double[vector.length];
@@ -63,8 +63,8 @@ final class Similarity {
    * Normalizes a vector for the given metric. For cosine, the result has unit length, so that
    * vectors that differ only in length become equal. Other metrics leave the vector unchanged.
    */
-  static float[] normalize(Metric metric, float[] vector) {
-    if (metric != Metric.COSINE) {
+  static float[] normalize(DistanceMetric metric, float[] vector) {
+    if (metric != DistanceMetric.COSINE) {
       return vector;
     }
     double length = Math.sqrt(sumOfSquares(vector));
@@ -118,7 +118,7 @@ final class Similarity {
 
   /** Converts a score to a distance. A lower distance means a closer vector. */
   double distance(double score) {
-    return metric == Metric.COSINE ? 1 - score : 0 - score;
+    return metric == DistanceMetric.COSINE ? 1 - score : 0 - score;
   }
 
   private double dot(byte[] stored) {

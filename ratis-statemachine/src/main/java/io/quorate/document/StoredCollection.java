@@ -5,8 +5,8 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
 import io.quorate.command.Values;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
-import io.quorate.proto.v1.Metric;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
@@ -91,7 +91,7 @@ record StoredCollection(long number, Collection options) {
               options.getName(),
               options.getDimension() == 0 ? "no vectors" : options.getDimension());
     }
-    return options.getMetric() == Metric.COSINE
+    return options.getMetric() == DistanceMetric.COSINE
             && Similarity.isNearlyZero(Similarity.toFloats(document.getVectorList()))
         ? "the vector of document \"%s\" is zero, or nearly so: it has no direction, which cosine compares"
             .formatted(document.getId())

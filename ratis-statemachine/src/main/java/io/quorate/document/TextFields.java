@@ -33,7 +33,7 @@ public record TextFields(
     return new TextFields(
         collection.number(),
         collection.options().getName(),
-        List.copyOf(collection.options().getTextsList()),
+        List.copyOf(collection.options().getTextFieldsList()),
         analyzerOf(collection.options()),
         collection.documents(state));
   }
@@ -41,7 +41,7 @@ public record TextFields(
   /** Returns the analyzer version of a collection, or 0 if it has no text fields. */
   public static int analyzerOf(Collection collection) {
     // Version 1 is not stored, which keeps the digest of older collections unchanged.
-    return collection.getTextsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer());
+    return collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer());
   }
 
   @Override

@@ -4,7 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
-import io.quorate.proto.v1.Excerpt;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.store.StateReader;
 import java.util.List;
@@ -66,7 +66,7 @@ final class TextSearch implements AutoCloseable {
   }
 
   private TextQuery buildQuery(SearchDocuments request) {
-    List<String> textFields = collection.options().getTextsList();
+    List<String> textFields = collection.options().getTextFieldsList();
     if (textFields.isEmpty()) {
       throw new InvalidCommandException(
           "collection "
@@ -93,7 +93,7 @@ final class TextSearch implements AutoCloseable {
         request.getTextFieldsCount() == 0
             ? textFields
             : List.copyOf(new TreeSet<>(request.getTextFieldsList())),
-        request.getAllWords(),
+        request.getMatchAllTerms(),
         texts.analyzer(),
         hybrid);
   }
@@ -124,7 +124,7 @@ final class TextSearch implements AutoCloseable {
   }
 
   /** Returns excerpts of a document that highlight the query terms. */
-  List<Excerpt> excerpts(Bytes id) {
+  List<Highlight> excerpts(Bytes id) {
     return index.excerpts(query, texts.texts(state, id.utf8()));
   }
 

@@ -3,7 +3,7 @@ package io.quorate.document;
 import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
-import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -90,7 +90,8 @@ final class VectorSearch {
     if (!Similarity.isFinite(vector)) {
       throw new InvalidCommandException("the vector must contain only finite numbers");
     }
-    if (collection.options().getMetric() == Metric.COSINE && Similarity.isNearlyZero(vector)) {
+    if (collection.options().getMetric() == DistanceMetric.COSINE
+        && Similarity.isNearlyZero(vector)) {
       throw new InvalidCommandException(
           "the vector is zero or nearly zero, so it has no direction for cosine similarity; use a"
               + " nonzero vector");

@@ -20,12 +20,12 @@ import io.quorate.command.Result;
 import io.quorate.command.Values;
 import io.quorate.document.SearchIndex;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.Value;
@@ -320,7 +320,7 @@ class DocumentModelTest {
       boolean isZero = document.getVectorList().stream().allMatch(number -> number == 0);
       if (document.getVectorCount() > 0
           && (collection.options.getDimension() == 0
-              || (isZero && collection.options.getMetric() == Metric.COSINE))) {
+              || (isZero && collection.options.getMetric() == DistanceMetric.COSINE))) {
         return rejected(Result.Reason.INVALID);
       }
     }
@@ -530,7 +530,7 @@ class DocumentModelTest {
     }
   }
 
-  private static double score(Metric metric, List<Float> one, List<Float> other) {
+  private static double score(DistanceMetric metric, List<Float> one, List<Float> other) {
     double dot = 0;
     double squares = 0;
     double otherSquares = 0;

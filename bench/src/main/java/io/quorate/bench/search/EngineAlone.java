@@ -12,8 +12,8 @@ import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.storage.index.SearchIndexes;
 import java.io.IOException;
@@ -125,7 +125,10 @@ final class EngineAlone {
   private void load(Engine engine, List<float[]> vectors) {
     var index = 1L;
     var options =
-        Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(Metric.COSINE);
+        Collection.newBuilder()
+            .setName(NAME)
+            .setDimension(dimension)
+            .setMetric(DistanceMetric.COSINE);
     apply(engine, index++, new DocumentOperation.CreateCollection(options.build()));
     for (var from = 0; from < vectors.size(); from += TOGETHER) {
       var documents =

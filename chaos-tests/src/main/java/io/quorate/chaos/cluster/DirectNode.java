@@ -6,7 +6,6 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.quorate.client.Bytes;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.KvGrpc;
@@ -14,6 +13,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -30,7 +30,7 @@ public final class DirectNode implements AutoCloseable {
   private final ManagedChannel channel;
 
   /** A value, absent or not, and what the node says of its freshness. */
-  public record Seen(Optional<String> value, Evidence evidence) {}
+  public record Seen(Optional<String> value, ResponseHeader evidence) {}
 
   DirectNode(String address) {
     channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
@@ -47,7 +47,7 @@ public final class DirectNode implements AutoCloseable {
     var get = reply.getGet();
     return new Seen(
         get.getFound() ? Optional.of(get.getKv().getValue().toStringUtf8()) : Optional.empty(),
-        reply.getEvidence());
+        reply.getHeader());
   }
 
   /** Writes without a session: it may take effect although it fails. */

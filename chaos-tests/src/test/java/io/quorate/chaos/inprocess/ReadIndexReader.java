@@ -1,7 +1,7 @@
 package io.quorate.chaos.inprocess;
 
 import io.quorate.chaos.Await;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Consistency;
@@ -52,25 +52,25 @@ final class ReadIndexReader implements AutoCloseable {
   private record PartitionableTransport(InJvmGroup group, InJvmServer from)
       implements PeerTransport {
     @Override
-    public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+    public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
       if (!request.hasTermRequest()) {
         throw new IllegalArgumentException("only term requests are supported: " + request);
       }
       // During a partition the request is dropped and the caller times out, as on a real network.
-      var response = new CompletableFuture<LinkFrame>();
+      var response = new CompletableFuture<PeerFrame>();
       var _ =
           CompletableFuture.runAsync(
               () -> {
                 if (!group.isPartitioned(from.id(), peer)) {
                   var term = TermReply.newBuilder().setTerm(group.server(peer).term());
-                  response.complete(LinkFrame.newBuilder().setTerm(term).build());
+                  response.complete(PeerFrame.newBuilder().setTerm(term).build());
                 }
               });
       return response.orTimeout(InJvmServer.ELECTION_TIMEOUT_MIN_MS, TimeUnit.MILLISECONDS);
     }
 
     @Override
-    public void sendNotification(String peer, LinkFrame notification) {
+    public void sendNotification(String peer, PeerFrame notification) {
       throw new UnsupportedOperationException();
     }
   }

@@ -18,8 +18,8 @@ record ClaimedFreshness(ReadApi delegate) implements ReadApi {
   }
 
   private static ReadReply fresh(ReadReply reply) {
-    var header = reply.getEvidence().toBuilder().setStalenessMs(0);
-    return reply.toBuilder().setEvidence(header).build();
+    var header = reply.getHeader().toBuilder().setStalenessMs(0);
+    return reply.toBuilder().setHeader(header).build();
   }
 
   @Override

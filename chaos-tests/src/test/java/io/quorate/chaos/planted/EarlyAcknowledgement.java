@@ -1,9 +1,9 @@
 package io.quorate.chaos.planted;
 
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutResult;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestContext;
@@ -34,7 +34,7 @@ record EarlyAcknowledgement(WriteApi delegate) implements WriteApi {
     // The version and index are not known yet. The client discards a response without an epoch.
     var early =
         WriteReply.newBuilder()
-            .setToken(Token.newBuilder().setEpoch(1))
+            .setToken(ConsistencyToken.newBuilder().setEpoch(1))
             .setResult(OperationResult.newBuilder().setPut(PutResult.getDefaultInstance()))
             .build();
     return plain ? CompletableFuture.completedFuture(early) : real;

@@ -55,7 +55,7 @@ final class SleepingLease implements ReadApi {
         .read(request, context)
         .thenApply(
             confirmed -> {
-              if (confirmed.getEvidence().getRole().equals("leader")) {
+              if (confirmed.getHeader().getRole().equals("leader")) {
                 ticksLeft.set(LEASE_TICKS);
               }
               return confirmed;

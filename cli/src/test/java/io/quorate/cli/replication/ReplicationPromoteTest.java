@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.client.QuorateClient;
-import io.quorate.proto.internal.v1.Look;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.proto.internal.v1.QueryState;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
@@ -82,7 +82,7 @@ class ReplicationPromoteTest {
             ExitCode.REFUSED, "n3 cannot be the primary: its disk is full", promote(n1, "n3"));
       }
       var seal =
-          TakeOverRequest.newBuilder().setClusterId(inspect(outsider).getGroup().getGroupId());
+          PromotionStepRequest.newBuilder().setClusterId(inspect(outsider).getGroup().getGroupId());
       seal.getSealBuilder().getBallotBuilder().setEpoch(2).setId(seal.getClusterId());
       assertEquals(ErrorCode.WRONG_CLUSTER, send(n1, seal).getError().getCode());
       var recover = CliResult.of("recover", "apply", "--accept-loss", "--endpoints", n1);
@@ -151,7 +151,7 @@ class ReplicationPromoteTest {
       var reply = inspect(member);
       assertEquals(epoch, reply.getPromised().getEpoch(), reply::toString);
       assertFalse(reply.getSealed(), reply::toString);
-      assertEquals(member.equals(members.getFirst()), reply.getServes(), reply::toString);
+      assertEquals(member.equals(members.getFirst()), reply.getServing(), reply::toString);
     }
   }
 
@@ -171,17 +171,19 @@ class ReplicationPromoteTest {
     return gate;
   }
 
-  private TakeOverReply inspect(String node) {
+  private PromotionStepReply inspect(String node) {
     var identity =
-        send(node, TakeOverRequest.newBuilder().setLook(Look.newBuilder().setBriefly(true)));
+        send(
+            node,
+            PromotionStepRequest.newBuilder().setQuery(QueryState.newBuilder().setBrief(true)));
     return send(
         node,
-        TakeOverRequest.newBuilder()
+        PromotionStepRequest.newBuilder()
             .setClusterId(identity.getGroup().getGroupId())
-            .setLook(Look.getDefaultInstance()));
+            .setQuery(QueryState.getDefaultInstance()));
   }
 
-  private TakeOverReply send(String node, TakeOverRequest.Builder request) {
+  private PromotionStepReply send(String node, PromotionStepRequest.Builder request) {
     return new PromotionClient(channels).send(node, request.build(), TIMEOUT).join();
   }
 

@@ -15,10 +15,10 @@ import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.Reign;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
@@ -60,7 +60,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public PromotionResult planRecovery() {
-    return new PromotionCalls(unary, timeout).send(recoveryRequest().setPlan(true));
+    return new PromotionCalls(unary, timeout).send(recoveryRequest().setDryRun(true));
   }
 
   @Override
@@ -69,7 +69,9 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   private static PromotionRequest.Builder recoveryRequest() {
-    return PromotionRequest.newBuilder().setReign(Reign.ELECTED).setRecovery(true);
+    return PromotionRequest.newBuilder()
+        .setLeaderSelection(LeaderSelection.ELECTED)
+        .setRecovery(true);
   }
 
   @Override
@@ -199,14 +201,14 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
             .findFirst()
             .orElseThrow(
                 () -> new IllegalArgumentException("no node " + node + " in this cluster"));
-    var request = ResyncRequest.newBuilder().setBegin(begin).build();
+    var request = ResyncRequest.newBuilder().setStart(begin).build();
     return DecodeStatus.resync(
         unary.queryNode(address, ClusterGrpc.getResyncMethod(), request, timeout));
   }
 
   @Override
   public long planRestore(RestorePoint backup) {
-    var request = new InPlaceRestore(unary, timeout, backup).request().setPlan(true).build();
+    var request = new InPlaceRestore(unary, timeout, backup).request().setDryRun(true).build();
     return unary.query(ClusterGrpc.getPromoteReplicaMethod(), request, timeout).getKeptIndex();
   }
 
@@ -223,7 +225,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public ScrubReport startScrub(String node) {
-    return scrub(ScrubRequest.newBuilder().setBegin(true).setNode(node));
+    return scrub(ScrubRequest.newBuilder().setStart(true).setNode(node));
   }
 
   @Override

@@ -29,7 +29,7 @@ final class Decode {
     return Bytes.copyOf(bytes.asReadOnlyByteBuffer());
   }
 
-  static ConsistencyToken token(io.quorate.proto.v1.Token token) {
+  static ConsistencyToken token(io.quorate.proto.v1.ConsistencyToken token) {
     return new ConsistencyToken(
         bytes(token.getGroup()), token.getEpoch(), token.getTerm(), token.getIndex());
   }
@@ -52,7 +52,7 @@ final class Decode {
     return result.getFound() ? Optional.of(keyValue(result.getKv())) : Optional.empty();
   }
 
-  static ResponseHeader header(io.quorate.proto.v1.Evidence header) {
+  static ResponseHeader header(io.quorate.proto.v1.ResponseHeader header) {
     return new ResponseHeader(
         header.getNode(),
         header.getRole(),

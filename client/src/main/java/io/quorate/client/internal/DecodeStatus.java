@@ -44,7 +44,7 @@ final class DecodeStatus {
         backup.getFailures());
   }
 
-  private static ClusterStatus.AtRisk atRisk(io.quorate.proto.v1.AtRisk risk) {
+  private static ClusterStatus.AtRisk atRisk(io.quorate.proto.v1.UnreplicatedWrites risk) {
     return new ClusterStatus.AtRisk(risk.getOperations(), risk.getBytes(), risk.getAgeMs());
   }
 
@@ -92,12 +92,13 @@ final class DecodeStatus {
         !status.hasServesReads() || status.getServesReads());
   }
 
-  private static ClusterStatus.Replication replication(io.quorate.proto.v1.ReplicationRule rule) {
+  private static ClusterStatus.Replication replication(
+      io.quorate.proto.v1.ReplicationModeStatus rule) {
     return new ClusterStatus.Replication(
         rule.getMode(),
         rule.getSyncQuorum(),
         rule.getMembers(),
-        rule.getWanted(),
+        rule.getDesiredMembers(),
         rule.getPrimary(),
         rule.getAutoFailover());
   }
@@ -121,7 +122,7 @@ final class DecodeStatus {
         report.getBytes(),
         Duration.ofMillis(report.getTookMs()),
         report.getDifferencesList().stream().map(DecodeStatus::difference).toList(),
-        report.getMore(),
+        report.getTruncated(),
         report.getNodesList().stream()
             .map(
                 node ->
@@ -140,9 +141,9 @@ final class DecodeStatus {
         difference.getKind(),
         difference.getCollection(),
         Decode.bytes(difference.getKey()),
-        difference.getWrongList(),
+        difference.getDivergentList(),
         difference.getAbsentList(),
-        difference.getUnsoundList(),
-        difference.getParties());
+        difference.getCorruptList(),
+        difference.getGroups());
   }
 }

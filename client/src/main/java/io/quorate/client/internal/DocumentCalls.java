@@ -236,7 +236,7 @@ record DocumentCalls(KvCalls kv, String name) {
         next.length == 0
             ? Optional.empty()
             : Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(next)),
-        Decode.header(reply.getEvidence()));
+        Decode.header(reply.getHeader()));
   }
 
   CompletableFuture<DeleteDocumentsResult> delete(
@@ -372,13 +372,13 @@ record DocumentCalls(KvCalls kv, String name) {
             .setExact(options.exact())
             .setText(text)
             .addAllTextFields(options.textFields())
-            .setAllWords(options.allWords())
+            .setMatchAllTerms(options.allWords())
             .setTextWeight(options.textWeight());
     for (var number : vector) {
       search.addVector(number);
     }
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
-            reply -> DocumentCodec.result(reply.getSearch(), Decode.header(reply.getEvidence())));
+            reply -> DocumentCodec.result(reply.getSearch(), Decode.header(reply.getHeader())));
   }
 }

@@ -7,9 +7,9 @@ import io.quorate.client.Document;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.SearchResult;
 import io.quorate.proto.v1.Collection;
-import io.quorate.proto.v1.Excerpt;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.Value;
 import java.time.Duration;
@@ -35,9 +35,9 @@ final class DocumentCodec {
     return Collection.newBuilder()
         .setName(name)
         .setDimension(options.dimension())
-        .setMetric(io.quorate.proto.v1.Metric.valueOf(options.metric().name()))
+        .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(options.metric().name()))
         .addAllIndexes(options.indexes())
-        .addAllTexts(options.textFields())
+        .addAllTextFields(options.textFields())
         .build();
   }
 
@@ -54,8 +54,8 @@ final class DocumentCodec {
             collection.getDimension(),
             metric,
             collection.getIndexesList(),
-            collection.getTextsList()),
-        collection.getTextsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
+            collection.getTextFieldsList()),
+        collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
         collection.getCreateIndex(),
         collection.getDocuments(),
         collection.getIndexingList().stream()
@@ -196,16 +196,16 @@ final class DocumentCodec {
                         document(hit.getDocument()),
                         hit.getScore(),
                         hit.getDistance(),
-                        hit.getExcerptsList().stream().map(DocumentCodec::excerpt).toList()))
+                        hit.getHighlightsList().stream().map(DocumentCodec::excerpt).toList()))
             .toList(),
         result.getExact(),
         header);
   }
 
-  private static SearchResult.Highlight excerpt(Excerpt excerpt) {
+  private static SearchResult.Highlight excerpt(Highlight excerpt) {
     return new SearchResult.Highlight(
         excerpt.getField(),
-        excerpt.getPiecesList().stream()
+        excerpt.getFragmentsList().stream()
             .map(piece -> new SearchResult.Fragment(piece.getText(), piece.getMatch()))
             .toList());
   }

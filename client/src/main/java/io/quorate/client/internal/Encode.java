@@ -8,6 +8,7 @@ import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.DocumentCompare;
@@ -15,7 +16,6 @@ import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.ScanRequest;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +28,8 @@ final class Encode {
     return ByteString.copyFrom(bytes.asByteBuffer());
   }
 
-  static Token token(io.quorate.client.ConsistencyToken token) {
-    return Token.newBuilder()
+  static ConsistencyToken token(io.quorate.client.ConsistencyToken token) {
+    return ConsistencyToken.newBuilder()
         .setGroup(bytes(token.group()))
         .setEpoch(token.epoch())
         .setTerm(token.term())

@@ -84,7 +84,7 @@ final class Failures {
         failure,
         error.getIndex(),
         error.getAcknowledgedByList(),
-        error.getWanted(),
+        error.getRequiredMembers(),
         write.map(reply -> Decode.result(reply.getResult())),
         write.flatMap(reply -> failure.operationId().map(id -> Decode.writeInfo(reply, id))));
   }

@@ -49,8 +49,8 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
   private void copy(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     var begin =
         ResyncRequest.newBuilder()
-            .setBegin(true)
-            .setPlace(backup.repository())
+            .setStart(true)
+            .setRepository(backup.repository())
             .setBackup(backup.id());
     var copies = new TreeMap<String, ResyncStatus>();
     nodes.forEach(node -> copies.put(node.id(), sendResync(node, begin)));

@@ -284,8 +284,7 @@ class KvCalls {
     var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(Encode.bytes(key)));
     return read(callOptions, read, scope)
         .thenApply(
-            reply ->
-                new GetResult(Decode.found(reply.getGet()), Decode.header(reply.getEvidence())));
+            reply -> new GetResult(Decode.found(reply.getGet()), Decode.header(reply.getHeader())));
   }
 
   CompletableFuture<MultiGetResult> multiGet(
@@ -297,7 +296,7 @@ class KvCalls {
             reply ->
                 new MultiGetResult(
                     reply.getMultiGet().getResultsList().stream().map(Decode::found).toList(),
-                    Decode.header(reply.getEvidence())));
+                    Decode.header(reply.getHeader())));
   }
 
   CompletableFuture<ScanPage> scanPage(
@@ -319,7 +318,7 @@ class KvCalls {
             response -> {
               var reply = response.reply().getRead();
               var found = reply.getScan();
-              var header = reply.hasEvidence() ? reply.getEvidence() : found.getEvidence();
+              var header = reply.hasHeader() ? reply.getHeader() : found.getHeader();
               return new ScanPage(
                   Decode.keyValues(found.getKvsList()),
                   PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),

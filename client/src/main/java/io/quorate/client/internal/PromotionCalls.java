@@ -56,7 +56,7 @@ record PromotionCalls(
 
   private PromotionReply send(
       String address, PromotionRequest request, Duration connectTimeout, Duration remaining) {
-    return unary.callNode(address, method, request, connectTimeout, remaining, request.getPlan());
+    return unary.callNode(address, method, request, connectTimeout, remaining, request.getDryRun());
   }
 
   private static Duration remaining(long deadline) {
@@ -71,10 +71,10 @@ record PromotionCalls(
         reply.getEpoch(),
         Duration.ofMillis(reply.getUnavailableMs()),
         reply.getMessage(),
-        reply.hasPending() ? Optional.of(decode(reply.getPending())) : Optional.empty());
+        reply.hasUncommitted() ? Optional.of(decode(reply.getUncommitted())) : Optional.empty());
   }
 
-  private static UncommittedWrites decode(io.quorate.proto.v1.PendingWrites pending) {
+  private static UncommittedWrites decode(io.quorate.proto.v1.UncommittedWrites pending) {
     var targets =
         pending.getTargetsList().stream()
             .map(

@@ -3,8 +3,8 @@ package io.quorate.client.internal;
 import com.google.protobuf.ByteString;
 import io.quorate.client.OperationId;
 import io.quorate.proto.v1.ChangeHeader;
-import io.quorate.proto.v1.LostRecord;
 import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.Collection;
 import java.util.Comparator;
@@ -56,7 +56,7 @@ final class ReplayConflicts {
             .build();
   }
 
-  void addRecord(LostRecord record) {
+  void addRecord(RolledBackRecord record) {
     candidatesOf(record.getCollection()).put(record.getKey(), new Candidate(origin(record)));
     addOperation(record.getOrigin());
   }
@@ -91,7 +91,7 @@ final class ReplayConflicts {
     }
   }
 
-  ChangeHeader origin(LostRecord record) {
+  ChangeHeader origin(RolledBackRecord record) {
     return record.hasOrigin() ? record.getOrigin() : end;
   }
 
@@ -99,12 +99,12 @@ final class ReplayConflicts {
    * Returns whether a later change supersedes the record. To be safe, a record that was never added
    * counts as superseded.
    */
-  boolean isSuperseded(LostRecord record) {
+  boolean isSuperseded(RolledBackRecord record) {
     var candidate = candidatesOf(record.getCollection()).get(record.getKey());
     return candidate == null || candidate.superseded;
   }
 
-  boolean isSettled(LostRecord record) {
+  boolean isSettled(RolledBackRecord record) {
     return settled.contains(id(record.getOrigin()));
   }
 
@@ -112,7 +112,7 @@ final class ReplayConflicts {
    * Returns whether a record of unknown origin could have been written by an operation that was
    * later retried or resolved.
    */
-  boolean mayBeSettled(LostRecord record) {
+  boolean mayBeSettled(RolledBackRecord record) {
     return !record.hasOrigin() && !settled.isEmpty();
   }
 

@@ -10,8 +10,8 @@ import io.quorate.client.ReplicationStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackRecord;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.Reign;
 import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -74,7 +74,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   @Override
   public PromotionResult planPromotion(String node) {
     return new PromotionCalls(unary, timeout)
-        .send(PromotionRequest.newBuilder().setNode(node).setPlan(true));
+        .send(PromotionRequest.newBuilder().setNode(node).setDryRun(true));
   }
 
   @Override
@@ -90,7 +90,9 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   @Override
   public PromotionResult setAutoFailover(boolean on) {
     return new PromotionCalls(unary, timeout)
-        .send(PromotionRequest.newBuilder().setReign(on ? Reign.ELECTED : Reign.APPOINTED));
+        .send(
+            PromotionRequest.newBuilder()
+                .setLeaderSelection(on ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED));
   }
 
   @Override

@@ -2,11 +2,11 @@ package io.quorate.client.internal;
 
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ClusterGrpc;
-import io.quorate.proto.v1.LostRecord;
 import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.RolledBackRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -20,12 +20,12 @@ record RollbackFiles(UnaryCalls unary, String address, Rollback rollback, Durati
         .getRollbacksList();
   }
 
-  void records(Consumer<LostRecord> consumer) {
-    read(RollbackPart.LOST_RECORDS, page -> page.getRecordsList().forEach(consumer));
+  void records(Consumer<RolledBackRecord> consumer) {
+    read(RollbackPart.ROLLED_BACK_RECORDS, page -> page.getRecordsList().forEach(consumer));
   }
 
   void changes(Consumer<ChangeHeader> consumer) {
-    read(RollbackPart.LOST_CHANGES, page -> page.getChangesList().forEach(consumer));
+    read(RollbackPart.ROLLED_BACK_CHANGES, page -> page.getChangesList().forEach(consumer));
   }
 
   void replayWrites(Consumer<ChangeHeader> consumer) {

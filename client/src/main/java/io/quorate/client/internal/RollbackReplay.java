@@ -37,7 +37,7 @@ final class RollbackReplay {
 
   /** A key, or the ID of a document in a collection. */
   private record Name(String collection, ByteString key) {
-    static Name of(io.quorate.proto.v1.LostRecord record) {
+    static Name of(io.quorate.proto.v1.RolledBackRecord record) {
       return new Name(record.getCollection(), record.getKey());
     }
   }
@@ -211,7 +211,7 @@ final class RollbackReplay {
         });
   }
 
-  private Compared key(io.quorate.proto.v1.LostRecord record) {
+  private Compared key(io.quorate.proto.v1.RolledBackRecord record) {
     var key = Decode.bytes(record.getKey());
     var current = kv.get(key).kv();
     var lost =
@@ -223,7 +223,7 @@ final class RollbackReplay {
         current.map(KeyValue::modifyIndex).orElse(0L));
   }
 
-  private Compared document(io.quorate.proto.v1.LostRecord record) {
+  private Compared document(io.quorate.proto.v1.RolledBackRecord record) {
     var name = record.getCollection();
     var id = record.getKey().toStringUtf8();
     var lost =
@@ -247,14 +247,14 @@ final class RollbackReplay {
   }
 
   private Compared check(
-      io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
+      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long modifyIndex) {
     var status =
         lost.matchesCurrent() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
     return new Compared(with(lost, status, ""), modifyIndex, conflicts.origin(record));
   }
 
   private ReplayStatus status(
-      io.quorate.proto.v1.LostRecord record, RolledBackRecord lost, long modifyIndex) {
+      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long modifyIndex) {
     // Read the changes after the value, so that they include the write that produced that value.
     readNewChanges();
     if (conflicts.isSettled(record)) {
@@ -281,7 +281,7 @@ final class RollbackReplay {
                   kv.callOptions().timeout(),
                   0,
                   scope -> kv.kv().read(kv.callOptions(), request, scope));
-      var epoch = Decode.header(reply.getEvidence()).epoch();
+      var epoch = Decode.header(reply.getHeader()).epoch();
       if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
         cursor.setFrom(0); // a new epoch may reuse change numbers
         continue;

@@ -78,7 +78,7 @@ final class SessionToken {
   void observe(Reply reply) {
     if (reply.hasRead()) {
       var read = reply.getRead();
-      var header = read.hasEvidence() ? read.getEvidence() : read.getScan().getEvidence();
+      var header = read.hasHeader() ? read.getHeader() : read.getScan().getHeader();
       observe(Decode.token(header.getToken()));
     } else if (reply.getWrite().getTentative()) {
       var token = Decode.token(reply.getWrite().getToken());

@@ -19,7 +19,8 @@ public final class TokenText {
 
   public static ConsistencyToken parse(String text) {
     try {
-      var message = io.quorate.proto.v1.Token.parseFrom(Base64.getUrlDecoder().decode(text));
+      var message =
+          io.quorate.proto.v1.ConsistencyToken.parseFrom(Base64.getUrlDecoder().decode(text));
       if (message.getIndex() != 0 || message.getTerm() != 0) {
         return Decode.token(message);
       }

@@ -9,7 +9,7 @@ import io.quorate.client.ReplicationStats;
 import io.quorate.client.ReplicationStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +21,7 @@ class DecodeReplicationTest {
   private static final ClusterStatus CLUSTER =
       ClusterStatus.newBuilder()
           .setMode("primary-replica")
-          .setReplication(ReplicationRule.newBuilder().setMode("semi-sync"))
+          .setReplication(ReplicationModeStatus.newBuilder().setMode("semi-sync"))
           .setLeader("n1")
           .addNodes(
               NodeStatus.newBuilder()

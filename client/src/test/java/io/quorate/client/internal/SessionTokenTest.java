@@ -4,17 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.Reply;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import org.junit.jupiter.api.Test;
 
 class SessionTokenTest {
   private final SessionToken token = new SessionToken();
 
-  private void put(Token at) {
+  private void put(ConsistencyToken at) {
     var result = OperationResult.newBuilder().setPut(PutResult.getDefaultInstance());
     token.observe(
         Reply.newBuilder()
@@ -24,7 +24,7 @@ class SessionTokenTest {
 
   @Test
   void writeFromAnEarlierEpochNeedsVerification() {
-    put(Token.newBuilder().setEpoch(1).setTerm(1).setIndex(7).build());
+    put(ConsistencyToken.newBuilder().setEpoch(1).setTerm(1).setIndex(7).build());
     assertNull(token.unverifiedWrite(1));
     var write = token.unverifiedWrite(2);
     assertNotNull(write);
@@ -36,7 +36,7 @@ class SessionTokenTest {
   /** Otherwise the client would try indefinitely to verify a write that has no log position. */
   @Test
   void writeWithoutAPositionNeedsNoVerification() {
-    put(Token.getDefaultInstance());
+    put(ConsistencyToken.getDefaultInstance());
     assertNull(token.unverifiedWrite(1));
   }
 }

@@ -125,7 +125,7 @@ public record NodeProfile(
         .setHttp(http)
         .addAllInitialMembers(memberList())
         .setVersion(version)
-        .setIntended(intended)
+        .setIntendedRole(intended)
         .setRejoins(rejoins)
         .setEntryVersion(Entry.VERSION)
         .build();

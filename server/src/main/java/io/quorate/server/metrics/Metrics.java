@@ -15,9 +15,9 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.ReplicaStates;
 import io.quorate.server.api.WriteApi;
@@ -243,15 +243,15 @@ public final class Metrics implements AutoCloseable {
    *
    * @param atRisk supplies those writes, or empty if there are none or this node is not the leader
    */
-  public void atRisk(Supplier<Optional<AtRisk>> atRisk) {
+  public void atRisk(Supplier<Optional<UnreplicatedWrites>> atRisk) {
     gauge(
         "quorate.at.risk.operations",
         "Acknowledged writes that this leader has not replicated to any reachable member",
-        () -> atRisk.get().map(AtRisk::getOperations).orElse(0L));
+        () -> atRisk.get().map(UnreplicatedWrites::getOperations).orElse(0L));
     gauge(
         "quorate.at.risk.bytes",
         "Log bytes of the acknowledged writes that are not yet replicated",
-        () -> atRisk.get().map(AtRisk::getBytes).orElse(0L));
+        () -> atRisk.get().map(UnreplicatedWrites::getBytes).orElse(0L));
     gauge(
         "quorate.at.risk.seconds",
         "Age of the oldest acknowledged write that is not yet replicated; -1 if older than this"

@@ -1,8 +1,8 @@
 package io.quorate.server.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GroupIdentity;
@@ -482,7 +482,7 @@ public final class Node implements AutoCloseable {
                   .map(Group::clusterStatus)
                   .filter(ClusterStatus::getWritable)
                   .map(ClusterStatus::getReplication)
-                  .filter(quorum -> quorum.getMembers() >= quorum.getWanted())
+                  .filter(quorum -> quorum.getMembers() >= quorum.getDesiredMembers())
                   .isPresent(),
           Deadline.after(MODE_CHANGE_TIMEOUT));
     }
@@ -497,8 +497,8 @@ public final class Node implements AutoCloseable {
     return resync.handle(request, acceptor);
   }
 
-  private TakeOverReply onPromotionRequest(TakeOverRequest request) {
-    if (request.getLook().getRejoined()) {
+  private PromotionStepReply onPromotionRequest(PromotionStepRequest request) {
+    if (request.getQuery().getRejoined()) {
       hooks.repeatPromotion();
     }
     PromotionAcceptor acceptor = promotionAcceptor;

@@ -78,17 +78,17 @@ final class ResyncTask implements AutoCloseable {
     boolean running = state.getState().equals("running");
     if (request.getDiscard()) {
       discard();
-    } else if (request.getBegin() && running && !request.equals(currentRequest)) {
+    } else if (request.getStart() && running && !request.equals(currentRequest)) {
       throw RequestException.refused(
           "another resync is in progress on this node: " + state.getMessage());
-    } else if (request.getBegin() && !running) {
+    } else if (request.getStart() && !running) {
       Group open =
           group
               .get()
               .orElseThrow(() -> RequestException.unavailable("this node's group is not open"));
       close();
       currentRequest = request;
-      if (request.getPlace().isEmpty()) {
+      if (request.getRepository().isEmpty()) {
         NodeStatus source = source(open);
         start("copying data from " + source.getId(), () -> run(() -> copy(open, source, acceptor)));
       } else {
@@ -100,7 +100,7 @@ final class ResyncTask implements AutoCloseable {
             });
       }
     }
-    return state.getState().equals("running") && currentRequest.getPlace().isEmpty()
+    return state.getState().equals("running") && currentRequest.getRepository().isEmpty()
         ? withProgress(state)
         : state;
   }
@@ -128,7 +128,7 @@ final class ResyncTask implements AutoCloseable {
     String keyFile = config.backup().keyFile();
     BackupStore backups =
         BackupStore.open(
-            request.getPlace(),
+            request.getRepository(),
             keyFile.isEmpty() ? null : Path.of(keyFile),
             (phase, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
@@ -193,7 +193,7 @@ final class ResyncTask implements AutoCloseable {
   @Override
   public synchronized void close() {
     Thread copyThread = thread;
-    if (copyThread != null && !currentRequest.getPlace().isEmpty()) {
+    if (copyThread != null && !currentRequest.getRepository().isEmpty()) {
       copyThread.interrupt();
       try {
         copyThread.join(STOP_TIMEOUT);

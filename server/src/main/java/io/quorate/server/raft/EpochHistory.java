@@ -79,7 +79,7 @@ public record EpochHistory(
     this(id, ancestors, founding, before, false, false);
   }
 
-  static EpochHistory of(io.quorate.proto.internal.v1.Lineage proto) {
+  static EpochHistory of(io.quorate.proto.internal.v1.EpochHistory proto) {
     return new EpochHistory(
         proto.getId(),
         proto.getAncestorsList().stream()
@@ -93,20 +93,20 @@ public record EpochHistory(
                         ancestor.getForced(),
                         ancestor.getRestored()))
             .toList(),
-        ClusterCodec.decode(proto.getFounding()),
-        proto.getBeforeList().stream().map(ClusterCodec::decode).toList(),
+        ClusterCodec.decode(proto.getInitialSet()),
+        proto.getPreviousSetList().stream().map(ClusterCodec::decode).toList(),
         proto.getRestored(),
         proto.getModeRecorded());
   }
 
-  io.quorate.proto.internal.v1.Lineage toProto() {
+  io.quorate.proto.internal.v1.EpochHistory toProto() {
     var proto =
-        io.quorate.proto.internal.v1.Lineage.newBuilder()
+        io.quorate.proto.internal.v1.EpochHistory.newBuilder()
             .setId(id)
-            .setFounding(ClusterCodec.encode(founding))
+            .setInitialSet(ClusterCodec.encode(founding))
             .setRestored(restored)
             .setModeRecorded(modeRecorded);
-    before.forEach(set -> proto.addBefore(ClusterCodec.encode(set)));
+    before.forEach(set -> proto.addPreviousSet(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
       proto
           .addAncestorsBuilder()

@@ -135,7 +135,7 @@ public record GroupSpec(
                         peer.getHttp(),
                         peer.getVoter()))
             .toList(),
-        description.hasLineage() ? EpochHistory.of(description.getLineage()) : null);
+        description.hasHistory() ? EpochHistory.of(description.getHistory()) : null);
   }
 
   public GroupDescription toProto() {
@@ -152,7 +152,7 @@ public record GroupSpec(
               .setVoter(peer.voter));
     }
     if (lineage != null) {
-      description.setLineage(lineage.toProto());
+      description.setHistory(lineage.toProto());
     }
     return description.build();
   }

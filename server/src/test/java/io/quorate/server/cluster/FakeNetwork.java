@@ -71,7 +71,7 @@ public final class FakeNetwork implements HelloClient, StatusProbe {
         .setGrpc(peer.grpc())
         .setRaft(peer.raft())
         .setHttp(peer.http())
-        .setIntended("voter")
+        .setIntendedRole("voter")
         .setVersion("0.1.0")
         .build();
   }

@@ -312,7 +312,7 @@ public final class ElectionRecorder {
     Reconfiguration.requireLeader(replicator);
     leader.getUnrecordedList().stream().map(ClusterCodec::decode).forEach(this::recordForWinner);
     leader
-        .getLedList()
+        .getTermLeadersList()
         .forEach(led -> signals.addReportedLeader(new LeaderTerm(led.getTerm(), led.getNodeId())));
     recordMissed(replicator.leadership().term(), Deadline.after(Deadline.DEFAULT));
     RecordElection election =

@@ -112,7 +112,7 @@ public final class FormerLeaderReporter {
     Optional<Stall> stall = signals.stallInTerm(ledTerm);
     FormerLeader.Builder report = FormerLeader.newBuilder();
     for (LeaderTerm led : signals.leadersBetween(0, ledTerm + 1)) {
-      report.addLed(TermLeader.newBuilder().setTerm(led.term()).setNodeId(led.leader()));
+      report.addTermLeaders(TermLeader.newBuilder().setTerm(led.term()).setNodeId(led.leader()));
     }
     return report
         .setNodeId(replicator.self())

@@ -67,7 +67,7 @@ public final class TransferTargets {
       if (!peer.id().equals(replicator.self()) && membership.voters().contains(peer.id())) {
         ineligibilityReason(
                 peer,
-                status -> priorities.put(peer.id(), ElectionPriority.of(status.getSuccession())))
+                status -> priorities.put(peer.id(), ElectionPriority.of(status.getPriority())))
             .ifPresentOrElse(rejectionReasons::add, () -> eligible.add(peer));
       }
     }

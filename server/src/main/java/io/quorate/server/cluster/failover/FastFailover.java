@@ -3,7 +3,7 @@ package io.quorate.server.cluster.failover;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.ElectionControl;
@@ -217,15 +217,15 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       firstDetection = new FirstDetection(peer, now.term(), resigned);
     }
     TermIndex last = electionControl.lastEntry();
-    LinkFrame frame =
-        LinkFrame.newBuilder()
+    PeerFrame frame =
+        PeerFrame.newBuilder()
             .setLeaderLost(
                 LeaderLost.newBuilder()
                     .setLeader(peer)
                     .setTerm(now.term())
                     .setLastTerm(last.term())
                     .setLastIndex(Math.max(0, last.index()))
-                    .setSuccession(priority)
+                    .setPriority(priority)
                     .setResigned(resigned))
             .build();
     replicator.membership().peers().stream()
@@ -246,7 +246,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                   report.getLeader(),
                   report.getTerm(),
                   new TermIndex(report.getLastTerm(), report.getLastIndex()),
-                  ElectionPriority.of(report.getSuccession()),
+                  ElectionPriority.of(report.getPriority()),
                   report.getResigned()));
           if (!suspicions.contains(
               replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {

@@ -69,7 +69,7 @@ public final class MembershipAdmin {
                         "no response from " + address + "; start the node first"))
             .getSelf();
     registration.checkWitness(peer);
-    String role = peer.getIntended().equals("witness") ? "witness" : requestedRole;
+    String role = peer.getIntendedRole().equals("witness") ? "witness" : requestedRole;
     if (!peer.getCluster().equals(health.cluster())) {
       throw RequestException.refused(
           "%s at %s is configured for cluster \"%s\", but this is cluster \"%s\"; correct its configuration and restart it"

@@ -112,12 +112,12 @@ public final class Registration {
     return register(
         peer,
         known == null || !agreesOnWitnessRole(known, peer)
-            ? peer.getIntended()
+            ? peer.getIntendedRole()
             : known.intendedRole());
   }
 
   private static boolean agreesOnWitnessRole(RegisterNode known, Identity peer) {
-    return known.intendedRole().equals(WITNESS) == peer.getIntended().equals(WITNESS);
+    return known.intendedRole().equals(WITNESS) == peer.getIntendedRole().equals(WITNESS);
   }
 
   /** Proposes a registry entry for the peer with the given intended role. */
@@ -232,7 +232,7 @@ public final class Registration {
    * become the leader.
    */
   void checkWitness(Identity peer) {
-    if (!peer.getIntended().equals(WITNESS)) {
+    if (!peer.getIntendedRole().equals(WITNESS)) {
       return;
     }
     if (hasPrimary.getAsBoolean()) {

@@ -1,10 +1,10 @@
 package io.quorate.server.cluster.status;
 
 import io.quorate.cluster.TermHistory;
-import io.quorate.proto.v1.Acknowledgement;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.PeerContact;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -93,16 +93,16 @@ record ClusterView(
    */
   private Optional<String> unresponsiveReason(String id) {
     Optional<NodeStatus> leader = leader();
-    if (leader.isEmpty() || leader.get().getAcknowledgementsCount() == 0) {
+    if (leader.isEmpty() || leader.get().getPeerContactsCount() == 0) {
       return statuses.containsKey(id) ? Optional.empty() : Optional.of("not responding");
     }
     if (leader.get().getNodeId().equals(id)) {
       return Optional.empty();
     }
     long silentMs =
-        leader.get().getAcknowledgementsList().stream()
+        leader.get().getPeerContactsList().stream()
             .filter(ack -> ack.getPeerId().equals(id))
-            .mapToLong(Acknowledgement::getSilentMs)
+            .mapToLong(PeerContact::getSilentMs)
             .findFirst()
             .orElse(-1);
     return silentMs >= 0 && silentMs < contactTimeout.toMillis()
@@ -164,7 +164,7 @@ record ClusterView(
    * Returns the replication settings reported by the primary, or by a replica if the primary is
    * unresponsive. Returns empty if the cluster is not in a primary-replica mode.
    */
-  private Optional<ReplicationRule> replication() {
+  private Optional<ReplicationModeStatus> replication() {
     return leader()
         .or(() -> statuses.values().stream().filter(NodeStatus::hasReplication).findFirst())
         .filter(NodeStatus::hasReplication)
@@ -203,7 +203,7 @@ record ClusterView(
   /** Returns the reason why the cluster cannot accept writes, or empty if it can. */
   Optional<String> unwritableReason() {
     Set<String> live = liveVoters();
-    Optional<ReplicationRule> replication = replication();
+    Optional<ReplicationModeStatus> replication = replication();
     if (!membership.isMajority(live)) {
       Optional<NodeStatus> recovering =
           membership
@@ -246,8 +246,8 @@ record ClusterView(
     if (leader.isEmpty()) {
       return Optional.of("no leader: an election is in progress");
     }
-    if (replication.filter(settings -> !settings.getObstacle().isEmpty()).isPresent()) {
-      return Optional.of(replication.get().getObstacle());
+    if (replication.filter(settings -> !settings.getBlockedReason().isEmpty()).isPresent()) {
+      return Optional.of(replication.get().getBlockedReason());
     }
     return leader.get().getLeaderReady()
         ? DiskFullPolicy.evaluate(nodes())
@@ -326,7 +326,7 @@ record ClusterView(
   }
 
   private static String modeArguments(NodeStatus node) {
-    ReplicationRule settings = node.getReplication();
+    ReplicationModeStatus settings = node.getReplication();
     return switch (settings.getMode()) {
       case "" -> "consensus";
       case "sync" -> "sync --sync-quorum " + settings.getSyncQuorum();
@@ -380,7 +380,7 @@ record ClusterView(
         .filter(node -> others.contains(node.getNodeId()) && node.getState().equals("running"))
         .filter(node -> !node.getRole().equals("witness"))
         .sorted(
-            Comparator.comparingInt((NodeStatus node) -> ElectionPriority.of(node.getSuccession()))
+            Comparator.comparingInt((NodeStatus node) -> ElectionPriority.of(node.getPriority()))
                 .thenComparing(NodeStatus::getNodeId, Comparator.reverseOrder()))
         .map(NodeStatus::getId)
         .toList();
@@ -444,7 +444,7 @@ record ClusterView(
       status.clearClockOffsetMs();
     }
     if (status.getReason().isEmpty()) {
-      reference.getSetbacksList().stream()
+      reference.getMemberIssuesList().stream()
           .filter(pending -> pending.getPeerId().equals(peer.id()))
           .forEach(pending -> status.setReason(pending.getReason()));
     }

@@ -1,7 +1,7 @@
 package io.quorate.server.cluster.status;
 
-import io.quorate.proto.v1.LinkStatus;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PeerConnectionStatus;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -21,7 +21,7 @@ final class LatencyWarnings {
     List<String> warnings = new ArrayList<>();
     for (NodeStatus from :
         nodes.stream().sorted(Comparator.comparing(NodeStatus::getId)).toList()) {
-      for (LinkStatus link : from.getLinksList()) {
+      for (PeerConnectionStatus link : from.getPeerConnectionsList()) {
         nodes.stream()
             .filter(to -> to.getNodeId().equals(link.getPeerId()))
             .filter(to -> from.getId().compareTo(to.getId()) < 0) // each pair once

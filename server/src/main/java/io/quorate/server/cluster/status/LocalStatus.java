@@ -73,14 +73,14 @@ public final class LocalStatus implements Supplier<NodeStatus> {
     if (leadership.isLeader()) {
       for (String peer : replicator.otherMemberIds()) {
         status
-            .addAcknowledgementsBuilder()
+            .addPeerContactsBuilder()
             .setPeerId(peer)
             .setSilentMs(replicator.sinceLastReply(peer).map(Duration::toMillis).orElse(-1L));
       }
     }
     pendingReasons
         .get()
-        .forEach((id, reason) -> status.addSetbacksBuilder().setPeerId(id).setReason(reason));
+        .forEach((id, reason) -> status.addMemberIssuesBuilder().setPeerId(id).setReason(reason));
     details.accept(status);
     return status.build();
   }

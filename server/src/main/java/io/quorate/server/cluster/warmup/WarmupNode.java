@@ -1,8 +1,8 @@
 package io.quorate.server.cluster.warmup;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.failover.FastFailover;
@@ -45,7 +45,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     server.add(
         new NodeGrpc.NodeImplBase() {
           @Override
-          public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
+          public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
             return handler.serve(replies);
           }
         });

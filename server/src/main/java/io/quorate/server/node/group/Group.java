@@ -10,14 +10,14 @@ import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.NodeStatusRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
@@ -522,7 +522,7 @@ public final class Group implements AutoCloseable {
   }
 
   /** Returns the replication mode in effect, or empty in consensus mode. */
-  private Optional<ReplicationRule> writeQuorumStatus() {
+  private Optional<ReplicationModeStatus> writeQuorumStatus() {
     return inSyncSet.status().or(autoFailover::status);
   }
 
@@ -738,11 +738,11 @@ public final class Group implements AutoCloseable {
   // ---- peer messages ----
 
   private CompletableFuture<NodeStatus> requestStatus(String peer, Duration timeout) {
-    LinkFrame request =
-        LinkFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
+    PeerFrame request =
+        PeerFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
     return peerConnections
         .request(peer, request, Deadline.after(timeout))
-        .thenApply(LinkFrame::getStatus)
+        .thenApply(PeerFrame::getStatus)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -756,7 +756,7 @@ public final class Group implements AutoCloseable {
 
   private void announce(LeadershipIntent intent) {
     topology.intents().add(intent);
-    LinkFrame frame = LinkFrame.newBuilder().setLeadershipIntent(intent).build();
+    PeerFrame frame = PeerFrame.newBuilder().setLeadershipIntent(intent).build();
     replicator.otherMemberIds().forEach(peer -> peerConnections.sendNotification(peer, frame));
   }
 
@@ -764,7 +764,7 @@ public final class Group implements AutoCloseable {
     return peerConnections
         .request(
             leader,
-            LinkFrame.newBuilder().setFormerLeader(report).build(),
+            PeerFrame.newBuilder().setFormerLeader(report).build(),
             Deadline.after(Deadline.DEFAULT))
         .thenAccept(reply -> {});
   }
@@ -782,7 +782,7 @@ public final class Group implements AutoCloseable {
 
   private void onReplicaStatuses(io.quorate.proto.internal.v1.Replicas message) {
     replicas.onBroadcast(message.getReplicasList());
-    consistencyChecker.onLeaderResult(message.getCopies());
+    consistencyChecker.onLeaderResult(message.getConsistency());
     if (replicas.self().filter(self -> self.getLagMs() != 0).isPresent()) {
       progress.requestResend();
     }
@@ -806,9 +806,9 @@ public final class Group implements AutoCloseable {
         : peerConnections
             .request(
                 member,
-                LinkFrame.newBuilder().setCompare(step).build(),
+                PeerFrame.newBuilder().setCompare(step).build(),
                 Deadline.after(COMPARE_TIMEOUT))
-            .thenApply(LinkFrame::getCompared);
+            .thenApply(PeerFrame::getCompareReply);
   }
 
   /** Returns whether the consistency check has found the leader's data to be wrong. */

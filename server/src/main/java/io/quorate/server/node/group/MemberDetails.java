@@ -86,7 +86,7 @@ final class MemberDetails {
           .ifPresent(
               time ->
                   status
-                      .addLinksBuilder()
+                      .addPeerConnectionsBuilder()
                       .setPeerId(peer)
                       .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
     }
@@ -100,7 +100,7 @@ final class MemberDetails {
     }
     status
         .setRegion(config.node().region())
-        .setSuccession(config.election().priority())
+        .setPriority(config.election().priority())
         .addAllReplicas(replicas.all())
         .setLogStartIndex(Math.max(0, replicator.log().startIndex()))
         .setLogBytes(log.bytes())

@@ -1,8 +1,8 @@
 package io.quorate.server.node.group;
 
-import io.quorate.proto.internal.v1.ElectionAnswer;
-import io.quorate.proto.internal.v1.ElectionQuestion;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.FailureReportReply;
+import io.quorate.proto.internal.v1.FailureReportRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.TermLeader;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.cluster.election.FailureReport;
@@ -32,12 +32,12 @@ record PeerFailureReports(
   @Override
   public FailureReport collect(LeaderTerm former, long term) {
     String self = replicator.self();
-    LinkFrame query =
-        LinkFrame.newBuilder()
-            .setElectionQuestion(
-                ElectionQuestion.newBuilder().setFormer(former.leader()).setTerm(term))
+    PeerFrame query =
+        PeerFrame.newBuilder()
+            .setFailureReportRequest(
+                FailureReportRequest.newBuilder().setFormer(former.leader()).setTerm(term))
             .build();
-    Map<String, CompletableFuture<LinkFrame>> responses = new HashMap<>();
+    Map<String, CompletableFuture<PeerFrame>> responses = new HashMap<>();
     replicator
         .membership()
         .allVoters()
@@ -52,10 +52,10 @@ record PeerFailureReports(
     }
     int votes = 1;
     for (var answer : responses.entrySet()) {
-      ElectionAnswer response = responseOrDefault(answer.getValue());
+      FailureReportReply response = responseOrDefault(answer.getValue());
       votes += response.getVoted() ? 1 : 0;
       response
-          .getLedList()
+          .getTermLeadersList()
           .forEach(
               termLeader ->
                   replicator
@@ -64,7 +64,7 @@ record PeerFailureReports(
                       .onLeaderReported(
                           new LeaderTerm(termLeader.getTerm(), termLeader.getNodeId())));
       if (!answer.getKey().equals(former.leader())) {
-        addProbe(probes, answer.getKey(), ProbeResult.of(response.getSight()));
+        addProbe(probes, answer.getKey(), ProbeResult.of(response.getProbeResult()));
       }
     }
     failover
@@ -80,11 +80,11 @@ record PeerFailureReports(
     }
   }
 
-  private static ElectionAnswer responseOrDefault(CompletableFuture<LinkFrame> answer) {
+  private static FailureReportReply responseOrDefault(CompletableFuture<PeerFrame> answer) {
     try {
-      return answer.join().getElectionAnswer();
+      return answer.join().getFailureReport();
     } catch (CompletionException | CancellationException e) {
-      return ElectionAnswer.getDefaultInstance();
+      return FailureReportReply.getDefaultInstance();
     }
   }
 
@@ -92,7 +92,7 @@ record PeerFailureReports(
    * Responds to a new leader's query with this node's vote, its probe of the former leader, and the
    * leaders it knows of in earlier terms.
    */
-  CompletableFuture<ElectionAnswer> handleQuery(String requester, ElectionQuestion query) {
+  CompletableFuture<FailureReportReply> handleQuery(String requester, FailureReportRequest query) {
     return CompletableFuture.supplyAsync(
         () -> {
           boolean voted =
@@ -106,11 +106,11 @@ record PeerFailureReports(
               former.isEmpty() || former.equals(replicator.self())
                   ? ProbeResult.UNKNOWN
                   : failover.processState(former);
-          ElectionAnswer.Builder answer =
-              ElectionAnswer.newBuilder().setVoted(voted).setSight(probe.wireName());
+          FailureReportReply.Builder answer =
+              FailureReportReply.newBuilder().setVoted(voted).setProbeResult(probe.wireName());
           for (LeaderTerm termLeader :
               replicator.elections().history().between(0, query.getTerm())) {
-            answer.addLed(
+            answer.addTermLeaders(
                 TermLeader.newBuilder().setTerm(termLeader.term()).setNodeId(termLeader.leader()));
           }
           return answer.build();

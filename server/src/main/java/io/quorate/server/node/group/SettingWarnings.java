@@ -1,7 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.cluster.Settings;
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationMode;
@@ -29,7 +29,7 @@ final class SettingWarnings {
   private final NodeConfig config;
   private final Consensus replicator;
   private final boolean witness;
-  private final Supplier<Optional<ReplicationRule>> writeQuorum;
+  private final Supplier<Optional<ReplicationModeStatus>> writeQuorum;
   private final Supplier<Optional<Settings>> replicated;
 
   // Only touched by the thread that calls logChanges().
@@ -47,7 +47,7 @@ final class SettingWarnings {
       NodeConfig config,
       Consensus replicator,
       boolean witness,
-      Supplier<Optional<ReplicationRule>> writeQuorum,
+      Supplier<Optional<ReplicationModeStatus>> writeQuorum,
       Supplier<Optional<Settings>> replicated) {
     this.config = config;
     this.replicator = replicator;
@@ -67,7 +67,7 @@ final class SettingWarnings {
           "replication.role and node.intended are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
     }
-    Optional<ReplicationRule> effective = writeQuorum.get();
+    Optional<ReplicationModeStatus> effective = writeQuorum.get();
     // A new replica of a single voter does not know yet whether that voter is a primary.
     if (effective.isPresent()
         || replicator.membership().voters().size() > 1
@@ -102,7 +102,7 @@ final class SettingWarnings {
     }
   }
 
-  private void checkReplication(ReplicationRule effective, List<String> warnings) {
+  private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
     NodeConfig.Replication configured = config.replication();
     if (configured.mode() == ReplicationMode.CONSENSUS) {
       // Semi-sync with automatic failover gives the guarantees of consensus mode.

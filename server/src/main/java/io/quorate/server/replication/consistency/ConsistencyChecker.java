@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Command;
 import io.quorate.digest.DigestMark;
 import io.quorate.engine.Engine;
-import io.quorate.proto.internal.v1.CopiesWord;
+import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.DigestAt;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.server.concurrent.PeriodicTask;
@@ -55,11 +55,11 @@ public final class ConsistencyChecker implements AutoCloseable {
   private final long intervalNanos;
   private final LongSupplier nanoTime;
   private final Map<String, ReportedMark> marks = new ConcurrentHashMap<>();
-  private volatile CopiesWord result = CopiesWord.getDefaultInstance();
-  private volatile CopiesWord scrubResult = CopiesWord.getDefaultInstance();
+  private volatile ConsistencyVerdict result = ConsistencyVerdict.getDefaultInstance();
+  private volatile ConsistencyVerdict scrubResult = ConsistencyVerdict.getDefaultInstance();
 
   /** The current digest mismatch, if any. It is cleared once a majority is known to agree again. */
-  private volatile CopiesWord digestMismatch = CopiesWord.getDefaultInstance();
+  private volatile ConsistencyVerdict digestMismatch = ConsistencyVerdict.getDefaultInstance();
 
   /** Whether a member's data has been replaced since the last scrub. */
   private volatile boolean replaced;
@@ -115,7 +115,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /** Records the result that the leader has broadcast. Thread-safe. */
-  public void onLeaderResult(CopiesWord message) {
+  public void onLeaderResult(ConsistencyVerdict message) {
     result = message;
   }
 
@@ -125,17 +125,17 @@ public final class ConsistencyChecker implements AutoCloseable {
    */
   public void reset() {
     marks.clear();
-    result = CopiesWord.getDefaultInstance();
-    digestMismatch = CopiesWord.getDefaultInstance();
+    result = ConsistencyVerdict.getDefaultInstance();
+    digestMismatch = ConsistencyVerdict.getDefaultInstance();
   }
 
   /** Returns whether the leader's data is known to differ from the majority's. Thread-safe. */
   public boolean isLeaderWrong() {
-    return result.getLeaderIsWrong();
+    return result.getLeaderDivergent();
   }
 
   /** Returns the latest result, which the leader broadcasts to all members. Thread-safe. */
-  public CopiesWord result() {
+  public ConsistencyVerdict result() {
     return result;
   }
 
@@ -148,7 +148,10 @@ public final class ConsistencyChecker implements AutoCloseable {
    */
   void onScrubResult(String dispute, boolean leaderIsWrong) {
     scrubResult =
-        CopiesWord.newBuilder().setDispute(dispute).setLeaderIsWrong(leaderIsWrong).build();
+        ConsistencyVerdict.newBuilder()
+            .setDispute(dispute)
+            .setLeaderDivergent(leaderIsWrong)
+            .build();
   }
 
   /**
@@ -189,9 +192,9 @@ public final class ConsistencyChecker implements AutoCloseable {
       }
       result = evaluate();
     }
-    CopiesWord current = result;
-    if (current.hasRight() && current.getRight().getIndex() != comparedIndex) {
-      compare(fromProto(current.getRight()));
+    ConsistencyVerdict current = result;
+    if (current.hasMajority() && current.getMajority().getIndex() != comparedIndex) {
+      compare(fromProto(current.getMajority()));
     }
   }
 
@@ -224,7 +227,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     }
   }
 
-  private CopiesWord evaluate() {
+  private ConsistencyVerdict evaluate() {
     DigestMark own = lastMark().orElse(null);
     if (own == null) {
       return scrubResult;
@@ -242,7 +245,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     var tally = new DigestTally<>(digests, membership.peers().size());
     Optional<Hash128> majority = tally.majority();
     boolean canHalt = membership.isMajority(tally.agreed());
-    CopiesWord.Builder builder = CopiesWord.newBuilder();
+    ConsistencyVerdict.Builder builder = ConsistencyVerdict.newBuilder();
     if (majority.isEmpty() && !tally.allEqual()) {
       builder.setDispute(
           "data differs between nodes since log index %d or earlier: %s; no majority agrees on which copy is correct. To replace the copy that you consider wrong: quorate replication resync NODE"
@@ -251,7 +254,7 @@ public final class ConsistencyChecker implements AutoCloseable {
       builder.setDispute(
           "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate replication promote), then replace the copy: quorate replication resync %2$s"
               .formatted(own.index(), membership.nameOf(replicator.self())));
-      builder.setLeaderIsWrong(true);
+      builder.setLeaderDivergent(true);
     } else if (!tally.allEqual() && !canHalt) {
       builder.setDispute(
           "data differs between nodes since log index %d or earlier: %s. Nodes with wrong data keep running, because the remaining voters would not be a majority. To replace a wrong copy: quorate replication resync NODE"
@@ -264,7 +267,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     }
     builder = (digestMismatch.getDispute().isEmpty() ? scrubResult : digestMismatch).toBuilder();
     if (majority.isPresent() && canHalt) {
-      builder.setRight(toProto(new DigestMark(own.index(), majority.get())));
+      builder.setMajority(toProto(new DigestMark(own.index(), majority.get())));
     }
     return builder.build();
   }

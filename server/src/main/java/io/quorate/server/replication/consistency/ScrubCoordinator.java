@@ -91,7 +91,7 @@ public final class ScrubCoordinator implements AutoCloseable {
    */
   public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
     ScrubReport running = progress;
-    if (running == null && request.getBegin()) {
+    if (running == null && request.getStart()) {
       running = ScrubSnapshot.RUNNING;
       progress = running;
       requestedIds = ids;

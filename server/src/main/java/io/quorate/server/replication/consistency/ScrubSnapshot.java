@@ -113,7 +113,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
 
   private CompareReply.Builder step(CompareRequest request) {
     return switch (request.getStepCase()) {
-      case HOLD -> hold();
+      case PIN -> hold();
       case READ -> read(request.getRead());
       case VERIFY -> verify(request.getVerify().getIndex());
       case RELEASE -> release(request.getRelease());
@@ -167,10 +167,10 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     RangeDigest read =
         view(range.getIndex())
             .digest(
-                ColumnFamily.valueOf(range.getSpace()),
+                ColumnFamily.valueOf(range.getColumnFamily()),
                 bytes(range.getStart()),
                 bytes(range.getEnd()),
-                range.getMostBytes(),
+                range.getMaxBytes(),
                 range.getList());
     CompareReply.Builder reply =
         CompareReply.newBuilder()
@@ -183,7 +183,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
           .addListedBuilder()
           .setKey(ByteString.copyFrom(listed.key().array()))
           .setDigest(ByteString.copyFrom(listed.hash().bytes()))
-          .setUnsound(!listed.intact());
+          .setCorrupt(!listed.intact());
     }
     return reply;
   }
@@ -245,8 +245,9 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     report = end.getReport();
     releasedNanos = System.nanoTime();
     releaseSnapshots();
-    if (!end.getWrong().isEmpty() && generation == state.generation()) { // unless replaced since
-      var _ = halt.test(end.getWrong());
+    if (!end.getDivergent().isEmpty()
+        && generation == state.generation()) { // unless replaced since
+      var _ = halt.test(end.getDivergent());
     }
     return CompareReply.newBuilder();
   }

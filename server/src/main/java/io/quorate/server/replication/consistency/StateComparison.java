@@ -5,7 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.engine.RecordName;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
-import io.quorate.proto.internal.v1.Hold;
+import io.quorate.proto.internal.v1.PinSnapshot;
 import io.quorate.proto.internal.v1.ReadRange;
 import io.quorate.proto.internal.v1.RecordDigest;
 import io.quorate.proto.internal.v1.Release;
@@ -142,9 +142,9 @@ final class StateComparison {
   ScrubReport run(String self, Supplier<CompletableFuture<Long>> proposeMark)
       throws InterruptedException {
     long startNanos = System.nanoTime();
-    report.setBeganMs(System.currentTimeMillis());
+    report.setStartedMs(System.currentTimeMillis());
     Set<String> requested = Set.copyOf(compared);
-    send(compared, CompareRequest.newBuilder().setHold(Hold.getDefaultInstance()));
+    send(compared, CompareRequest.newBuilder().setPin(PinSnapshot.getDefaultInstance()));
     try {
       report.setIndex(proposeMark.get().get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
       verifyFiles();
@@ -206,7 +206,7 @@ final class StateComparison {
    */
   private Map<String, CompareReply> readRange(ColumnFamily family, ByteString from)
       throws InterruptedException {
-    ReadRange.Builder range = range(family, from).setMostBytes(RANGE_BYTES);
+    ReadRange.Builder range = range(family, from).setMaxBytes(RANGE_BYTES);
     var replies = new LinkedHashMap<String, CompareReply>();
     while (replies.isEmpty() && !compared.isEmpty()) {
       replies.putAll(send(List.of(compared.iterator().next()), read(range)));
@@ -222,7 +222,7 @@ final class StateComparison {
   private ReadRange.Builder range(ColumnFamily family, ByteString from) {
     return ReadRange.newBuilder()
         .setIndex(report.getIndex())
-        .setSpace(family.name())
+        .setColumnFamily(family.name())
         .setStart(from);
   }
 
@@ -238,11 +238,11 @@ final class StateComparison {
   private void findDifferences(ColumnFamily family, ByteString from, ByteString end)
       throws InterruptedException {
     ByteString start = from;
-    while (!report.getMore()) {
+    while (!report.getTruncated()) {
       Map<String, CompareReply> replies =
           send(
               compared,
-              read(range(family, start).setEnd(end).setMostBytes(LISTED_BYTES).setList(true)));
+              read(range(family, start).setEnd(end).setMaxBytes(LISTED_BYTES).setList(true)));
       if (replies.isEmpty()) {
         return;
       }
@@ -285,22 +285,22 @@ final class StateComparison {
             .setKind(name.kind())
             .setCollection(name.collection())
             .setKey(ByteString.copyFrom(name.key().array()))
-            .addAllWrong(names(outvoted.stream()))
+            .addAllDivergent(names(outvoted.stream()))
             .addAllAbsent(names(ids.stream().filter(id -> !found.containsKey(id))))
-            .addAllUnsound(
-                names(ids.stream().filter(id -> found.getOrDefault(id, ABSENT).getUnsound())))
-            .setParties(tally.describeGroups(membership::nameOf))
+            .addAllCorrupt(
+                names(ids.stream().filter(id -> found.getOrDefault(id, ABSENT).getCorrupt())))
+            .setGroups(tally.describeGroups(membership::nameOf))
             .build();
     if (outvoted.isEmpty()) {
       disputed = disputed.plus(difference);
-      disputedBy = difference.getParties();
+      disputedBy = difference.getGroups();
     }
     outvoted.forEach(
         id -> wrong.put(id, wrong.getOrDefault(id, MismatchSummary.NONE).plus(difference)));
     if (report.getDifferencesCount() < MAX_DIFFERENCES) {
       report.addDifferences(difference);
     } else {
-      report.setMore(true);
+      report.setTruncated(true);
     }
   }
 
@@ -366,7 +366,7 @@ final class StateComparison {
       send(
           List.of(id),
           CompareRequest.newBuilder()
-              .setRelease(Release.newBuilder().setWrong(reason).setReport(report)));
+              .setRelease(Release.newBuilder().setDivergent(reason).setReport(report)));
     }
   }
 

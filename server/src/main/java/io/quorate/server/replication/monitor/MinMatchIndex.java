@@ -1,6 +1,6 @@
 package io.quorate.server.replication.monitor;
 
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.transport.peer.PeerTransport;
@@ -61,10 +61,10 @@ public final class MinMatchIndex implements PeriodicTask.Task {
     lastSentNanos = now;
     long minIndex = matchIndex.getAsLong();
     index = minIndex;
-    LinkFrame frame =
-        LinkFrame.newBuilder()
-            .setCommonLog(
-                io.quorate.proto.internal.v1.CommonLog.newBuilder().setMatchIndex(minIndex))
+    PeerFrame frame =
+        PeerFrame.newBuilder()
+            .setMinMatchIndex(
+                io.quorate.proto.internal.v1.MinMatchIndex.newBuilder().setMatchIndex(minIndex))
             .build();
     replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
   }

@@ -2,7 +2,7 @@ package io.quorate.server.replication.monitor;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.DigestAt;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
@@ -130,7 +130,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
             .setSyncing(syncing.getAsBoolean());
     mark.get().ifPresent(report::setMark);
     transport.sendNotification(
-        leadership.leader(), LinkFrame.newBuilder().setProgress(report).build());
+        leadership.leader(), PeerFrame.newBuilder().setProgress(report).build());
     reported = position;
     reportedAt = nanos;
   }

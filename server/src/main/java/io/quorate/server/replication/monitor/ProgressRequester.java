@@ -1,7 +1,7 @@
 package io.quorate.server.replication.monitor;
 
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.ProgressWanted;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.ProgressRequest;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.transport.peer.PeerTransport;
@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
  */
 public final class ProgressRequester implements PeriodicTask.Task {
   private static final long REQUEST_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
-  private static final LinkFrame REQUEST =
-      LinkFrame.newBuilder().setProgressWanted(ProgressWanted.getDefaultInstance()).build();
+  private static final PeerFrame REQUEST =
+      PeerFrame.newBuilder().setProgressRequest(ProgressRequest.getDefaultInstance()).build();
 
   private final Consensus replicator;
   private final BooleanSupplier isWaiting;

@@ -1,8 +1,8 @@
 package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.internal.v1.Progress;
-import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
 import java.util.List;
@@ -108,7 +108,7 @@ public final class ReplicaLagMonitor {
    * Returns the acknowledged writes that would be lost if this node's disk failed now. Returns
    * empty if there are none or if this node is the only data member.
    */
-  Optional<AtRisk> atRisk() {
+  Optional<UnreplicatedWrites> atRisk() {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
     List<String> reachable = others.stream().filter(this::isReachable).toList();
@@ -119,8 +119,8 @@ public final class ReplicaLagMonitor {
     if (others.isEmpty() || highestMatchIndex >= acknowledged) {
       return Optional.empty();
     }
-    AtRisk.Builder risk =
-        AtRisk.newBuilder()
+    UnreplicatedWrites.Builder risk =
+        UnreplicatedWrites.newBuilder()
             .setAgeMs(
                 leader
                     .sinceNextCommitAfter()

@@ -1,9 +1,9 @@
 package io.quorate.server.replication.monitor;
 
-import io.quorate.proto.internal.v1.CopiesWord;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.v1.AtRisk;
+import io.quorate.proto.internal.v1.ConsistencyVerdict;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
@@ -38,7 +38,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private final ReplicaClassifier classifier;
   private final ReplicaLagMonitor lagMonitor;
   private final PeerTransport transport;
-  private final Supplier<CopiesWord> consistency;
+  private final Supplier<ConsistencyVerdict> consistency;
   private final Predicate<String> isWitness;
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -58,7 +58,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
       ReplicaClassifier classifier,
       ReplicaLagMonitor lagMonitor,
       PeerTransport transport,
-      Supplier<CopiesWord> consistency,
+      Supplier<ConsistencyVerdict> consistency,
       Predicate<String> isWitness,
       LongSupplier nanoTime) {
     this.isWitness = isWitness;
@@ -137,7 +137,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
    * Returns the acknowledged writes that would be lost if this node's disk failed. Returns empty if
    * there are none or if this node is not the leader. Thread-safe.
    */
-  public Optional<AtRisk> atRisk() {
+  public Optional<UnreplicatedWrites> atRisk() {
     return replicator.leadership().ready() ? lagMonitor.atRisk() : Optional.empty();
   }
 
@@ -212,12 +212,12 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
           lagMonitor.poll().stream()
               .map(status -> withConnection(status, status.getNodeId()))
               .toList());
-      LinkFrame frame =
-          LinkFrame.newBuilder()
+      PeerFrame frame =
+          PeerFrame.newBuilder()
               .setReplicas(
                   io.quorate.proto.internal.v1.Replicas.newBuilder()
                       .addAllReplicas(lastBroadcast.replicas())
-                      .setCopies(consistency.get()))
+                      .setConsistency(consistency.get()))
               .build();
       replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
     } else {

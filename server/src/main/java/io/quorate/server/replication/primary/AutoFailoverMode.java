@@ -1,6 +1,6 @@
 package io.quorate.server.replication.primary;
 
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.cluster.MemberCache;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
@@ -108,22 +108,22 @@ public final class AutoFailoverMode implements SyncQuorum {
    * Returns the replication mode for this node's status, or empty in consensus mode or without
    * automatic failover.
    */
-  public Optional<ReplicationRule> status() {
+  public Optional<ReplicationModeStatus> status() {
     if (!isInEffect()) {
       return Optional.empty();
     }
     int majority = replicator.membership().voters().size() / 2 + 1;
     int defaultQuorum = mode.isAsync() ? 1 : majority;
-    ReplicationRule.Builder status =
-        ReplicationRule.newBuilder()
+    ReplicationModeStatus.Builder status =
+        ReplicationModeStatus.newBuilder()
             .setAutoFailover(true)
             .setMode(mode.name())
             .setSyncQuorum(mode.syncQuorum())
             .setMembers(mode.isSync() ? members() : defaultQuorum)
-            .setWanted(mode.isSync() ? mode.members() : defaultQuorum)
+            .setDesiredMembers(mode.isSync() ? mode.members() : defaultQuorum)
             .addAllMemberIds(dataMembers());
     if (replicator.leadership().isLeader()) {
-      obstacle().ifPresent(status::setObstacle);
+      obstacle().ifPresent(status::setBlockedReason);
     }
     return Optional.of(status.build());
   }

@@ -5,7 +5,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.ReplicationRule;
+import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
@@ -282,16 +282,16 @@ public final class InSyncSetManager implements AutoCloseable {
    * Returns the replication mode and write quorum for this node's status, or empty if the group has
    * no primary. Works on any member.
    */
-  public Optional<ReplicationRule> status() {
+  public Optional<ReplicationModeStatus> status() {
     Optional<ReplicaSet> current = replicator.replicas();
     if (isPrimary()) {
       return Optional.of(
-          ReplicationRule.newBuilder()
+          ReplicationModeStatus.newBuilder()
               .setMode(mode(current).name())
               .setSyncQuorum(mode(current).syncQuorum())
               .setMembers(current.map(ReplicaSet::rule).orElse(1))
-              .setWanted(requiredQuorum(current))
-              .setObstacle(
+              .setDesiredMembers(requiredQuorum(current))
+              .setBlockedReason(
                   replicator.isBecomingLeader()
                       ? "too few members are following the new primary so far"
                       : obstacle().orElse(""))
@@ -300,11 +300,11 @@ public final class InSyncSetManager implements AutoCloseable {
     }
     return current.map(
         known ->
-            ReplicationRule.newBuilder()
+            ReplicationModeStatus.newBuilder()
                 .setMode(known.mode())
                 .setSyncQuorum(known.syncQuorum())
                 .setMembers(known.rule())
-                .setWanted(known.rule())
+                .setDesiredMembers(known.rule())
                 .build());
   }
 

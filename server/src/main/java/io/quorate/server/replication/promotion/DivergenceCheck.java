@@ -1,6 +1,6 @@
 package io.quorate.server.replication.promotion;
 
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
@@ -36,8 +36,8 @@ final class DivergenceCheck {
    * Throws a {@code RequestException} if this node's history conflicts with that of another member.
    * Both sides detect the conflict, regardless of which is in the later epoch.
    */
-  static void check(TakeOverReply own, Collection<TakeOverReply> others) {
-    for (TakeOverReply other : others) {
+  static void check(PromotionStepReply own, Collection<PromotionStepReply> others) {
+    for (PromotionStepReply other : others) {
       if (isConflict(own, other)) {
         throw RequestException.refused(
             "the cluster has two diverged histories after a forced promotion: %s, and %s. %s"
@@ -46,7 +46,7 @@ final class DivergenceCheck {
     }
   }
 
-  private static boolean isConflict(TakeOverReply own, TakeOverReply other) {
+  private static boolean isConflict(PromotionStepReply own, PromotionStepReply other) {
     if (own.hasError() || other.hasError()) {
       return false; // a member is busy; the next poll will decide
     }
@@ -59,7 +59,7 @@ final class DivergenceCheck {
         && !mine.lineage().supersedes(Objects.requireNonNull(theirs.lineage()));
   }
 
-  private static String describe(TakeOverReply member) {
+  private static String describe(PromotionStepReply member) {
     GroupSpec group = GroupSpec.of(member.getGroup());
     EpochHistory history = Objects.requireNonNull(group.lineage());
     String firstPrimary = history.founding().primary();

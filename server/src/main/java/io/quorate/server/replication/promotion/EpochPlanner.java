@@ -2,7 +2,7 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
@@ -111,9 +111,10 @@ final class EpochPlanner {
    * member must first copy a checkpoint, which the first primary can provide only after its write
    * quorum is met.
    */
-  private static boolean isPrefix(TakeOverReply member, GroupSpec best) {
+  private static boolean isPrefix(PromotionStepReply member, GroupSpec best) {
     GroupSpec group = GroupSpec.of(member.getGroup());
-    TermIndex highWatermark = new TermIndex(member.getHeldTerm(), member.getHeldIndex());
+    TermIndex highWatermark =
+        new TermIndex(member.getHighWatermarkTerm(), member.getHighWatermarkIndex());
     return best.lineage() == null
         || group.epochId().equals(best.epochId())
         || best.lineage()

@@ -81,7 +81,7 @@ final class InPlaceRestoreCoordinator {
         PromotionReply.newBuilder().setFrom(states.name(leader)).setKeptIndex(keptIndex);
     String lost =
         "%,d log entries will be lost".formatted(states.best().getLastIndex() - keptIndex);
-    if (request.getPlan()) {
+    if (request.getDryRun()) {
       return reply.setEpoch(states.group().epoch()).setMessage(lost).build();
     }
     if (!request.getAcceptLoss()) {

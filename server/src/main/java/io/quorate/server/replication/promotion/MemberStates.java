@@ -5,7 +5,7 @@ import io.quorate.command.ClusterCodec;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Quorums;
@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  * @param group the group, including members that did not respond
  * @param byId the replies by peer id; most methods require at least one
  */
-record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
+record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   /** Returns the reply of the member with the most up-to-date log. */
-  TakeOverReply best() {
+  PromotionStepReply best() {
     return byId.values().stream()
         .max(
             Comparator.comparing(MemberStates::end)
@@ -44,14 +44,14 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
    * log still lists. A removed member that responded is kept as long as a quorum may need it.
    */
   MemberStates withoutRemoved() {
-    TakeOverReply best = best();
+    PromotionStepReply best = best();
     GroupSpec newest = GroupSpec.of(best.getGroup());
     if (!newest.epochId().equals(group.epochId())) {
       return this;
     }
     Set<String> counted = new HashSet<>(Set.of(best.getNodeId()));
     inDoubt().forEach(set -> counted.addAll(set.members()));
-    Map<String, TakeOverReply> remaining = new TreeMap<>(byId);
+    Map<String, PromotionStepReply> remaining = new TreeMap<>(byId);
     remaining.keySet().removeIf(id -> newest.peer(id).isEmpty() && !counted.contains(id));
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     Stream.concat(
@@ -67,15 +67,16 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
    * that can accept writes, then the previous primary.
    */
   String firstPrimary(String target) {
-    TakeOverReply best = best();
+    PromotionStepReply best = best();
     Set<String> witnesses = witnesses();
     return byId.values().stream()
         .filter(reply -> end(reply).equals(end(best)))
-        .map(TakeOverReply::getNodeId)
+        .map(PromotionStepReply::getNodeId)
         .max(
             Comparator.comparing((String id) -> !witnesses.contains(id))
                 .thenComparing(target::equals)
-                .thenComparing(id -> Objects.requireNonNull(byId.get(id)).getUnfit().isEmpty())
+                .thenComparing(
+                    id -> Objects.requireNonNull(byId.get(id)).getIneligibleReason().isEmpty())
                 .thenComparing(latestInSyncSet().primary()::equals)
                 .thenComparing(best.getNodeId()::equals))
         .orElseThrow();
@@ -105,12 +106,12 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
         && witnesses().contains(firstPrimary);
   }
 
-  static TermIndex end(TakeOverReply reply) {
+  static TermIndex end(PromotionStepReply reply) {
     return new TermIndex(reply.getLastTerm(), reply.getLastIndex());
   }
 
   /** Returns whether the member's log contains entries of its current epoch. */
-  static boolean hasEntries(TakeOverReply reply) {
+  static boolean hasEntries(PromotionStepReply reply) {
     return TermHistory.epochOf(reply.getLastTerm()) >= reply.getGroup().getEpoch();
   }
 
@@ -130,7 +131,7 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     return known;
   }
 
-  private static Stream<ReplicaSet> decoded(TakeOverReply reply) {
+  private static Stream<ReplicaSet> decoded(PromotionStepReply reply) {
     return reply.getInDoubtList().stream().map(ClusterCodec::decode);
   }
 
@@ -171,8 +172,8 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     ReplicaSet last = latestInSyncSet();
     return last.elected()
         ? byId.values().stream()
-            .filter(TakeOverReply::getServes)
-            .map(TakeOverReply::getNodeId)
+            .filter(PromotionStepReply::getServing)
+            .map(PromotionStepReply::getNodeId)
             .findAny()
             .orElse("")
         : last.primary();
@@ -193,7 +194,7 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
     return byId.values().stream()
         .filter(
             reply -> backup.equals(new TermIndex(reply.getCopiedTerm(), reply.getCopiedIndex())))
-        .map(TakeOverReply::getNodeId)
+        .map(PromotionStepReply::getNodeId)
         .filter(latestInSyncSet().members()::contains)
         .collect(Collectors.toSet());
   }
@@ -222,12 +223,12 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
   }
 
   boolean acceptsWrites(String id) {
-    TakeOverReply reply = byId.get(id);
-    return reply != null && reply.getServes();
+    PromotionStepReply reply = byId.get(id);
+    return reply != null && reply.getServing();
   }
 
   boolean isAnySealed() {
-    return byId.values().stream().anyMatch(TakeOverReply::getSealed);
+    return byId.values().stream().anyMatch(PromotionStepReply::getSealed);
   }
 
   /**
@@ -235,7 +236,7 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
    */
   void checkConflicts() {
     GroupSpec chosen = GroupSpec.of(best().getGroup());
-    for (TakeOverReply reply : byId.values()) {
+    for (PromotionStepReply reply : byId.values()) {
       GroupSpec member = GroupSpec.of(reply.getGroup());
       if (!member.epochId().equals(chosen.epochId())
           && (chosen.lineage() == null
@@ -271,7 +272,8 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
   Loss loss() {
     TermIndex highWatermark =
         byId.values().stream()
-            .map(reply -> new TermIndex(reply.getHeldTerm(), reply.getHeldIndex()))
+            .map(
+                reply -> new TermIndex(reply.getHighWatermarkTerm(), reply.getHighWatermarkIndex()))
             .max(Comparator.naturalOrder())
             .orElseThrow();
     Set<String> complete = new HashSet<>(byId.keySet());
@@ -290,7 +292,7 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
         .filter(
             reply ->
                 new TermIndex(reply.getFloorTerm(), reply.getFloorIndex()).compareTo(bestEnd) > 0)
-        .map(TakeOverReply::getNodeId)
+        .map(PromotionStepReply::getNodeId)
         .collect(Collectors.toSet());
   }
 
@@ -312,12 +314,12 @@ record MemberStates(GroupSpec group, Map<String, TakeOverReply> byId) {
             .anyMatch(
                 reply ->
                     reply.getUsableEntryVersion() >= Entry.RECORDED_MODE
-                        || reply.getGroup().getLineage().getModeRecorded());
+                        || reply.getGroup().getHistory().getModeRecorded());
     Set<String> members = new HashSet<>(latestInSyncSet().members());
     group.peers().forEach(peer -> members.add(peer.id()));
     members.removeIf(
         id -> {
-          TakeOverReply reply = byId.get(id);
+          PromotionStepReply reply = byId.get(id);
           return reply == null ? allKnown : reply.getUsableEntryVersion() > 0;
         });
     return members;

@@ -2,7 +2,7 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
@@ -115,7 +115,7 @@ record ModeChange(String mode, int syncQuorum) {
                 reply ->
                     states.best().getLastIndex() - reply.getLastIndex()
                         <= PromotionCoordinator.MAX_LAG)
-            .map(TakeOverReply::getNodeId)
+            .map(PromotionStepReply::getNodeId)
             .filter(id -> !id.equals(states.leader()) && !states.witnesses().contains(id))
             .count();
     if (available < required) {

@@ -3,9 +3,9 @@ package io.quorate.server.replication.promotion;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.internal.v1.Seal;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
@@ -129,10 +129,10 @@ public final class PromotionAcceptor {
    * Executes the requested step and returns this node's state. A rejection is returned as an error
    * in the reply rather than thrown.
    */
-  public TakeOverReply handle(TakeOverRequest request) {
-    TakeOverReply.Builder reply =
-        TakeOverReply.newBuilder().setNodeId(directory.nodeId()).setName(name);
-    if (request.getLook().getBriefly()) {
+  public PromotionStepReply handle(PromotionStepRequest request) {
+    PromotionStepReply.Builder reply =
+        PromotionStepReply.newBuilder().setNodeId(directory.nodeId()).setName(name);
+    if (request.getQuery().getBrief()) {
       directory.enteredGroup().ifPresent(formed -> reply.setGroup(group().toProto()));
       return reply.build();
     }
@@ -142,10 +142,10 @@ public final class PromotionAcceptor {
     try {
       executeStep(request);
       describe(reply);
-      if (request.getLook().hasPendingAfter()) {
+      if (request.getQuery().hasUncommittedAfter()) {
         UncommittedTail tail = new UncommittedTail();
-        participant.entriesAfter(request.getLook().getPendingAfter(), tail::add);
-        reply.setPending(tail.toProto());
+        participant.entriesAfter(request.getQuery().getUncommittedAfter(), tail::add);
+        reply.setUncommitted(tail.toProto());
       }
     } catch (RequestException refusal) {
       reply.setError(refusal.error());
@@ -163,9 +163,9 @@ public final class PromotionAcceptor {
    * Returns the reply of a node that is too busy to report its full state. The reply still includes
    * the node's epoch, which other members must be able to learn at any time.
    */
-  public static TakeOverReply busy(DataDirectory directory, String reason) {
-    TakeOverReply.Builder reply =
-        TakeOverReply.newBuilder()
+  public static PromotionStepReply busy(DataDirectory directory, String reason) {
+    PromotionStepReply.Builder reply =
+        PromotionStepReply.newBuilder()
             .setNodeId(directory.nodeId())
             .setBusy(true)
             .setError(RequestException.unavailable(reason).error());
@@ -173,8 +173,8 @@ public final class PromotionAcceptor {
     return reply.build();
   }
 
-  private boolean acquireStepLock(TakeOverRequest request) {
-    if (!request.hasLook()) {
+  private boolean acquireStepLock(PromotionStepRequest request) {
+    if (!request.hasQuery()) {
       if (!step.tryLock()) {
         if (isForLaterEpoch(request)) {
           participant.stopCopying(); // the checkpoint is for a superseded epoch
@@ -192,7 +192,7 @@ public final class PromotionAcceptor {
   }
 
   /** Returns whether the request is for a later epoch than the one that this node has promised. */
-  private boolean isForLaterEpoch(TakeOverRequest request) {
+  private boolean isForLaterEpoch(PromotionStepRequest request) {
     long requestedEpoch =
         request.hasSeal()
             ? request.getSeal().getBallot().getEpoch()
@@ -204,13 +204,13 @@ public final class PromotionAcceptor {
   }
 
   @GuardedBy("step")
-  private void executeStep(TakeOverRequest request) throws IOException {
+  private void executeStep(PromotionStepRequest request) throws IOException {
     GroupSpec current = directory.enteredGroup().orElseThrow(PromotionAcceptor::notAMember);
     if (!current.groupId().equals(request.getClusterId())) {
       throw notAMember();
     }
     switch (request.getStepCase()) {
-      case LOOK -> {}
+      case QUERY -> {}
       case SEAL -> seal(request.getSeal());
       case ENTER -> enter(GroupSpec.of(request.getEnter()));
       case STEP_NOT_SET ->
@@ -236,7 +236,7 @@ public final class PromotionAcceptor {
     try {
       directory.promise(ballot);
     } catch (UncheckedIOException e) {
-      LOG.error("a promotion step failed: {}", TakeOverRequest.StepCase.SEAL, e);
+      LOG.error("a promotion step failed: {}", PromotionStepRequest.StepCase.SEAL, e);
       throw RequestException.refused(
           "%s cannot persist the promotion ballot (%s); fix its disk, or stop the node and try again"
               .formatted(name, e.getCause()));
@@ -372,7 +372,7 @@ public final class PromotionAcceptor {
   }
 
   @GuardedBy("step")
-  private void describe(TakeOverReply.Builder reply) throws IOException {
+  private void describe(PromotionStepReply.Builder reply) throws IOException {
     Ballot promised = directory.promisedBallot().orElseThrow();
     PromotionParticipant.ParticipantState state =
         participant.participantState().orElseThrow(PromotionAcceptor::notAMember);
@@ -384,10 +384,10 @@ public final class PromotionAcceptor {
         .setGroup(state.group().toProto())
         .setLastTerm(end.term())
         .setLastIndex(Math.max(0, end.index()))
-        .setHeldTerm(applied.term())
-        .setHeldIndex(Math.max(0, applied.index()))
-        .setServes(state.acceptsWrites())
-        .setUnfit(state.unfitReason())
+        .setHighWatermarkTerm(applied.term())
+        .setHighWatermarkIndex(Math.max(0, applied.index()))
+        .setServing(state.acceptsWrites())
+        .setIneligibleReason(state.unfitReason())
         .addAllWitnesses(state.witnesses())
         .setUsableEntryVersion(state.entryVersion())
         .getPromisedBuilder()

@@ -1,12 +1,12 @@
 package io.quorate.server.replication.promotion;
 
-import io.quorate.proto.internal.v1.Look;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.QueryState;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.Reign;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
@@ -118,10 +118,10 @@ public final class PromotionCoordinator {
    *     requested one is now the primary
    */
   public PromotionReply promote(PromotionRequest request) {
-    if (request.getPlan()) {
+    if (request.getDryRun()) {
       PromotionReply plan = run(request);
       return request.getRecovery()
-          ? plan.toBuilder().setPending(rpc.uncommittedWrites()).build()
+          ? plan.toBuilder().setUncommitted(rpc.uncommittedWrites()).build()
           : plan;
     }
     if (!requestInProgress.compareAndSet(false, true)) {
@@ -205,7 +205,7 @@ public final class PromotionCoordinator {
    * not on this check.
    */
   private MemberStates queryUnlessContended(PromotionRequest request) {
-    boolean isPlan = request.getPlan();
+    boolean isPlan = request.getDryRun();
     MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
     states = lacksReplica(states, request) ? rpc.queryStatesWithLongTimeout() : states;
     Deadline deadline = Deadline.after(RIVAL_BACKOFF_TIMEOUT);
@@ -213,8 +213,8 @@ public final class PromotionCoordinator {
     while (true) {
       String rival =
           states.byId().values().stream()
-              .filter(TakeOverReply::getPromoting)
-              .map(TakeOverReply::getNodeId)
+              .filter(PromotionStepReply::getPromoting)
+              .map(PromotionStepReply::getNodeId)
               .filter(id -> isPlan || !id.equals(self))
               .min(Comparator.naturalOrder())
               .orElse(null);
@@ -332,7 +332,7 @@ public final class PromotionCoordinator {
       boolean elected = isElected(request, states);
       target = attempt == 1 ? chooseTarget(states, request, elected) : target;
       initialResponders = attempt == 1 ? Set.copyOf(states.byId().keySet()) : initialResponders;
-      while (!request.getPlan()
+      while (!request.getDryRun()
           && !elected
           && lagOf(states, target) > CAUGHT_UP_LAG
           && !deadline.isPast()) {
@@ -372,7 +372,7 @@ public final class PromotionCoordinator {
           throw RequestException.refused(
               elected
                   ? "this cluster elects its leader and already has one; use `quorate leader"
-                        + " transfer` to change it"
+                      + " transfer` to change it"
                   : states.name(target) + " is already the primary");
         }
       }
@@ -382,7 +382,7 @@ public final class PromotionCoordinator {
                 .formatted(states.name(states.firstPrimary(target)), WITNESS_ADVICE));
       }
       Optional<String> rejectionReason =
-          elected ? Optional.empty() : rejectionReason(states, target, request.getPlan());
+          elected ? Optional.empty() : rejectionReason(states, target, request.getDryRun());
       if (rejectionReason.isEmpty() && !elected && progress.unsealedTarget.equals(target)) {
         rejectionReason = Optional.of(states.name(target) + progress.unsealedReason);
       }
@@ -399,7 +399,7 @@ public final class PromotionCoordinator {
         }
         target = states.firstPrimary(""); // any primary is better than none
       }
-      if (request.getPlan()) {
+      if (request.getDryRun()) {
         return reply
             .setEpoch(states.group().epoch())
             .setMessage(states.describePlan(target, elected))
@@ -443,7 +443,7 @@ public final class PromotionCoordinator {
       PromotionRequest request, MemberStates states, String formerLeader) {
     return request.getNode().isEmpty()
         && !states.latestInSyncSet().elected()
-        && (request.getReign() == Reign.APPOINTED
+        && (request.getLeaderSelection() == LeaderSelection.APPOINTED
             || !states.name(states.leader()).equals(formerLeader));
   }
 
@@ -460,15 +460,16 @@ public final class PromotionCoordinator {
   /** Returns why the target cannot accept writes, if it cannot and another member can. */
   private static Optional<String> unfitReason(MemberStates states, String target) {
     return Optional.ofNullable(states.byId().get(target))
-        .filter(successor -> !successor.getUnfit().isEmpty())
+        .filter(successor -> !successor.getIneligibleReason().isEmpty())
         .filter(successor -> !target.equals(states.leader())) // may be the only option left
         .filter(
             successor ->
-                states.byId().values().stream().anyMatch(other -> other.getUnfit().isEmpty()))
+                states.byId().values().stream()
+                    .anyMatch(other -> other.getIneligibleReason().isEmpty()))
         .map(
             successor ->
                 "%s cannot be the primary: %s"
-                    .formatted(successor.getName(), successor.getUnfit()));
+                    .formatted(successor.getName(), successor.getIneligibleReason()));
   }
 
   /**
@@ -492,7 +493,7 @@ public final class PromotionCoordinator {
    * running or the target did not respond.
    */
   private static long lagOf(MemberStates states, String target) {
-    TakeOverReply successor = states.byId().get(target);
+    PromotionStepReply successor = states.byId().get(target);
     return successor == null || !states.acceptsWrites(states.leader())
         ? 0
         : states.best().getLastIndex() - successor.getLastIndex();
@@ -500,7 +501,7 @@ public final class PromotionCoordinator {
 
   /** Returns whether the members will elect their leader after this promotion. */
   private static boolean isElected(PromotionRequest request, MemberStates states) {
-    return switch (request.getReign()) {
+    return switch (request.getLeaderSelection()) {
       case ELECTED -> true;
       case APPOINTED -> false;
       case SAME, UNRECOGNIZED -> states.latestInSyncSet().elected();
@@ -546,8 +547,8 @@ public final class PromotionCoordinator {
    */
   public boolean followLatest() throws IOException {
     GroupSpec mine = acceptor.lastKnownGroup();
-    Collection<TakeOverReply> replies =
-        rpc.queryOthers(mine, Look.newBuilder().setBriefly(true).setRejoined(rejoined).build());
+    Collection<PromotionStepReply> replies =
+        rpc.queryOthers(mine, QueryState.newBuilder().setBrief(true).setRejoined(rejoined).build());
     if (replies.stream().anyMatch(reply -> isVoter(mine, reply.getNodeId()))) {
       rejoined = false;
     }
@@ -557,7 +558,7 @@ public final class PromotionCoordinator {
             .filter(group -> group.groupId().equals(mine.groupId()))
             .toList();
     if (others.stream().anyMatch(other -> DivergenceCheck.haveDiverged(mine, other))) {
-      Look fullQuery = Look.getDefaultInstance();
+      QueryState fullQuery = QueryState.getDefaultInstance();
       DivergenceCheck.check(
           acceptor.handle(rpc.request(fullQuery)), rpc.queryOthers(mine, fullQuery));
     }
@@ -567,7 +568,7 @@ public final class PromotionCoordinator {
             .max(Comparator.comparingLong(GroupSpec::epoch))
             .map(group -> group.peer(self).isPresent() ? group : rejoin.apply(group));
     if (latest.isPresent()) {
-      TakeOverReply reply = acceptor.handle(rpc.request(latest.get()));
+      PromotionStepReply reply = acceptor.handle(rpc.request(latest.get()));
       rejoined = acceptor.group().epoch() > mine.epoch();
       if (reply.hasError()) {
         throw new RequestException(reply.getError());
@@ -597,7 +598,8 @@ public final class PromotionCoordinator {
       return states.byId().values().stream()
           .filter(reply -> !reply.getNodeId().equals(leader))
           .max(
-              Comparator.comparing((TakeOverReply reply) -> reply.getUnfit().isEmpty())
+              Comparator.comparing(
+                      (PromotionStepReply reply) -> reply.getIneligibleReason().isEmpty())
                   .thenComparing(MemberStates::end))
           .orElseThrow(
               () ->
@@ -669,7 +671,7 @@ public final class PromotionCoordinator {
     progress.unsealedReason =
         before.byId().containsKey(target)
             ? " could not be sealed: it rejected the request or did not respond in time; see its"
-                  + " log"
+                + " log"
             : " stopped responding during the promotion";
     progress.startedEpoch = epoch;
     GroupSpec.Member member = next.peer(firstPrimary).orElseThrow();
@@ -678,7 +680,7 @@ public final class PromotionCoordinator {
     }
     // The other members enter the epoch now, or when their EpochWatcher next polls. The first
     // primary needs some of them before it can accept writes.
-    List<CompletableFuture<TakeOverReply>> following = new ArrayList<>();
+    List<CompletableFuture<PromotionStepReply>> following = new ArrayList<>();
     for (GroupSpec.Member other : next.peers()) {
       if (!other.id().equals(firstPrimary)) {
         following.add(rpc.enter(other, next));

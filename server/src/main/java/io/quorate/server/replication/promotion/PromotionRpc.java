@@ -1,11 +1,11 @@
 package io.quorate.server.replication.promotion;
 
-import io.quorate.proto.internal.v1.Look;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.proto.internal.v1.QueryState;
 import io.quorate.proto.internal.v1.Seal;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.PendingWrites;
+import io.quorate.proto.v1.UncommittedWrites;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
@@ -101,22 +101,22 @@ final class PromotionRpc {
 
   private MemberStates queryStates(Duration busyTimeout, Duration replyTimeout) {
     Deadline deadline = Deadline.after(busyTimeout);
-    TakeOverReply own = acceptor.handle(request(Look.getDefaultInstance()));
+    PromotionStepReply own = acceptor.handle(request(QueryState.getDefaultInstance()));
     while (own.getBusy() && !deadline.isPast()) {
-      own = acceptor.handle(request(Look.getDefaultInstance()));
+      own = acceptor.handle(request(QueryState.getDefaultInstance()));
     }
     if (own.hasError()) {
       throw new RequestException(own.getError());
     }
     GroupSpec group = GroupSpec.of(own.getGroup());
     while (true) {
-      Map<String, TakeOverReply> replies =
-          send(group, Set.of(), request(Look.getDefaultInstance()), replyTimeout);
-      if (replies.values().stream().anyMatch(TakeOverReply::getBusy) && !deadline.isPast()) {
+      Map<String, PromotionStepReply> replies =
+          send(group, Set.of(), request(QueryState.getDefaultInstance()), replyTimeout);
+      if (replies.values().stream().anyMatch(PromotionStepReply::getBusy) && !deadline.isPast()) {
         pause(20);
         continue;
       }
-      replies.values().removeIf(TakeOverReply::getBusy);
+      replies.values().removeIf(PromotionStepReply::getBusy);
       GroupSpec latest =
           replies.values().stream()
               .map(reply -> GroupSpec.of(reply.getGroup()))
@@ -144,26 +144,30 @@ final class PromotionRpc {
    * Sends the query, which may be a brief one, to all other members of the group and returns their
    * replies.
    */
-  Collection<TakeOverReply> queryOthers(GroupSpec group, Look query) {
+  Collection<PromotionStepReply> queryOthers(GroupSpec group, QueryState query) {
     return send(group, Set.of(self.id()), request(query), QUERY_TIMEOUT).values();
   }
 
   /** Returns the writes in the most up-to-date log that no member knows to be committed. */
-  PendingWrites uncommittedWrites() {
+  UncommittedWrites uncommittedWrites() {
     MemberStates states = queryStates(BUSY_TIMEOUT);
     long highWatermark =
-        states.byId().values().stream().mapToLong(TakeOverReply::getHeldIndex).max().orElse(0);
-    TakeOverRequest request = request(Look.newBuilder().setPendingAfter(highWatermark).build());
+        states.byId().values().stream()
+            .mapToLong(PromotionStepReply::getHighWatermarkIndex)
+            .max()
+            .orElse(0);
+    PromotionStepRequest request =
+        request(QueryState.newBuilder().setUncommittedAfter(highWatermark).build());
     return states
         .group()
         .peer(states.best().getNodeId())
         .flatMap(best -> awaitReply(send(best, request, SEAL_TIMEOUT)))
-        .filter(TakeOverReply::hasPending)
+        .filter(PromotionStepReply::hasUncommitted)
         .orElseThrow(
             () ->
                 RequestException.unavailable(
                     states.best().getName() + " did not report its uncommitted writes; try again"))
-        .getPending();
+        .getUncommitted();
   }
 
   /**
@@ -177,13 +181,13 @@ final class PromotionRpc {
   MemberStates seal(MemberStates before, Ballot ballot, String target, boolean elected) {
     Seal.Builder seal = Seal.newBuilder();
     seal.getBallotBuilder().setEpoch(ballot.epoch()).setId(ballot.id());
-    Map<String, TakeOverReply> replies = new TreeMap<>();
+    Map<String, PromotionStepReply> replies = new TreeMap<>();
     String leader = before.leader();
     if (before.byId().containsKey(leader)) {
       GroupSpec.Member member = before.group().peer(leader).orElseThrow();
       Seal last = seal.clone().setSuccessor(target).build();
-      CompletableFuture<TakeOverReply> pending = send(member, request(last), SEAL_TIMEOUT);
-      Optional<TakeOverReply> reply = awaitReply(pending);
+      CompletableFuture<PromotionStepReply> pending = send(member, request(last), SEAL_TIMEOUT);
+      Optional<PromotionStepReply> reply = awaitReply(pending);
       if (reply.isEmpty() && !isQuorumWithout(before, leader)) {
         if (pending.state() == Future.State.SUCCESS
             && pending.resultNow().getError().getCode() == ErrorCode.REFUSED) {
@@ -193,7 +197,7 @@ final class PromotionRpc {
       }
       reply.ifPresent(received -> replies.put(leader, received));
       if (reply.isPresent() && !elected && isQuorumWithSuccessor(before, leader, target)) {
-        replies.put(target, reply.get().toBuilder().setNodeId(target).setServes(false).build());
+        replies.put(target, reply.get().toBuilder().setNodeId(target).setServing(false).build());
         return new MemberStates(before.group(), replies);
       }
     }
@@ -218,7 +222,7 @@ final class PromotionRpc {
    * entire log.
    */
   private static boolean isQuorumWithSuccessor(MemberStates before, String leader, String target) {
-    TakeOverReply successor = before.byId().get(target);
+    PromotionStepReply successor = before.byId().get(target);
     if (leader.equals(target) || successor == null) {
       return false;
     }
@@ -235,7 +239,7 @@ final class PromotionRpc {
    * Asks a member to enter the epoch. The future completes with the member's reply once it has done
    * so.
    */
-  CompletableFuture<TakeOverReply> enter(GroupSpec.Member member, GroupSpec next) {
+  CompletableFuture<PromotionStepReply> enter(GroupSpec.Member member, GroupSpec next) {
     return send(member, request(next), ENTER_TIMEOUT);
   }
 
@@ -252,7 +256,7 @@ final class PromotionRpc {
       GroupSpec next,
       MemberStates sealed,
       Deadline deadline,
-      List<CompletableFuture<TakeOverReply>> entering,
+      List<CompletableFuture<PromotionStepReply>> entering,
       boolean needsFirstPrimary) {
     String firstPrimary = Objects.requireNonNull(next.lineage()).founding().primary();
     Deadline pollAllAfter =
@@ -262,10 +266,11 @@ final class PromotionRpc {
       if (next.peers().stream()
           .filter(member -> all || member.id().equals(firstPrimary))
           .map(
-              member -> awaitReply(send(member, request(Look.getDefaultInstance()), QUERY_TIMEOUT)))
+              member ->
+                  awaitReply(send(member, request(QueryState.getDefaultInstance()), QUERY_TIMEOUT)))
           .flatMap(Optional::stream)
           .filter(reply -> GroupSpec.of(reply.getGroup()).epoch() >= next.epoch())
-          .anyMatch(TakeOverReply::getServes)) { // false while a member is busy
+          .anyMatch(PromotionStepReply::getServing)) { // false while a member is busy
         return;
       }
       if (all && needsFirstPrimary && !responds(next.peer(firstPrimary).orElseThrow())) {
@@ -280,22 +285,22 @@ final class PromotionRpc {
         entering.size());
   }
 
-  TakeOverRequest request(Look query) {
-    return TakeOverRequest.newBuilder()
+  PromotionStepRequest request(QueryState query) {
+    return PromotionStepRequest.newBuilder()
         .setClusterId(acceptor.group().groupId())
-        .setLook(query)
+        .setQuery(query)
         .build();
   }
 
-  private TakeOverRequest request(Seal seal) {
-    return TakeOverRequest.newBuilder()
+  private PromotionStepRequest request(Seal seal) {
+    return PromotionStepRequest.newBuilder()
         .setClusterId(acceptor.group().groupId())
         .setSeal(seal)
         .build();
   }
 
-  TakeOverRequest request(GroupSpec enter) {
-    return TakeOverRequest.newBuilder()
+  PromotionStepRequest request(GroupSpec enter) {
+    return PromotionStepRequest.newBuilder()
         .setClusterId(acceptor.group().groupId())
         .setEnter(enter.toProto())
         .build();
@@ -305,15 +310,15 @@ final class PromotionRpc {
    * Sends the request to the members and returns their replies by peer id, omitting failures and
    * rejections.
    */
-  private Map<String, TakeOverReply> send(
-      GroupSpec group, Set<String> except, TakeOverRequest request, Duration timeout) {
-    Map<String, CompletableFuture<TakeOverReply>> pending = new TreeMap<>();
+  private Map<String, PromotionStepReply> send(
+      GroupSpec group, Set<String> except, PromotionStepRequest request, Duration timeout) {
+    Map<String, CompletableFuture<PromotionStepReply>> pending = new TreeMap<>();
     for (GroupSpec.Member member : group.peers()) {
       if (!except.contains(member.id())) {
         pending.put(member.id(), send(member, request, timeout));
       }
     }
-    Map<String, TakeOverReply> replies = new TreeMap<>();
+    Map<String, PromotionStepReply> replies = new TreeMap<>();
     pending.forEach(
         (id, reply) ->
             awaitReply(reply)
@@ -324,14 +329,14 @@ final class PromotionRpc {
     return replies;
   }
 
-  private CompletableFuture<TakeOverReply> send(
-      GroupSpec.Member member, TakeOverRequest request, Duration timeout) {
+  private CompletableFuture<PromotionStepReply> send(
+      GroupSpec.Member member, PromotionStepRequest request, Duration timeout) {
     if (member.id().equals(self.id())) {
       return CompletableFuture.supplyAsync(
           () -> acceptor.handle(request),
           task -> NodeThreads.platform().name("quorate-promotion").start(task));
     }
-    CompletableFuture<TakeOverReply> reply = transport.send(member.grpc(), request, timeout);
+    CompletableFuture<PromotionStepReply> reply = transport.send(member.grpc(), request, timeout);
     if (timeout.compareTo(PROBE_TIMEOUT) > 0) {
       failIfUnresponsive(member, reply);
     }
@@ -342,7 +347,8 @@ final class PromotionRpc {
    * Probes the member until its reply arrives, and fails the reply if a probe fails. Long timeouts
    * are meant for a member that is working; writes must not wait that long for a frozen one.
    */
-  private void failIfUnresponsive(GroupSpec.Member member, CompletableFuture<TakeOverReply> reply) {
+  private void failIfUnresponsive(
+      GroupSpec.Member member, CompletableFuture<PromotionStepReply> reply) {
     AFTER_PROBE_INTERVAL.execute(
         () -> {
           if (reply.isDone()) {
@@ -365,13 +371,13 @@ final class PromotionRpc {
   }
 
   /** Sends a liveness probe. A member responds to it immediately, even in the middle of a step. */
-  private CompletableFuture<TakeOverReply> probe(GroupSpec.Member member) {
-    return send(member, request(Look.newBuilder().setBriefly(true).build()), PROBE_TIMEOUT);
+  private CompletableFuture<PromotionStepReply> probe(GroupSpec.Member member) {
+    return send(member, request(QueryState.newBuilder().setBrief(true).build()), PROBE_TIMEOUT);
   }
 
-  static Optional<TakeOverReply> awaitReply(CompletableFuture<TakeOverReply> pending) {
+  static Optional<PromotionStepReply> awaitReply(CompletableFuture<PromotionStepReply> pending) {
     try {
-      TakeOverReply reply = pending.join();
+      PromotionStepReply reply = pending.join();
       if (reply.hasError() && !reply.getBusy()) {
         LOG.info(
             "{} rejected a promotion request: {}", reply.getName(), reply.getError().getMessage());

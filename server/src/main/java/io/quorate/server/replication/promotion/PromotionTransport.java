@@ -1,7 +1,7 @@
 package io.quorate.server.replication.promotion;
 
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,7 +14,8 @@ public interface PromotionTransport {
    *
    * @param address the member's gRPC address as {@code host:port}
    */
-  CompletableFuture<TakeOverReply> send(String address, TakeOverRequest request, Duration timeout);
+  CompletableFuture<PromotionStepReply> send(
+      String address, PromotionStepRequest request, Duration timeout);
 
   /**
    * Reconnects to the address, so that the next request reaches the member even if it has only just

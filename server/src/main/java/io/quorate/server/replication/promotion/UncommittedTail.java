@@ -6,7 +6,7 @@ import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.proto.v1.PendingWrites;
+import io.quorate.proto.v1.UncommittedWrites;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -76,8 +76,8 @@ final class UncommittedTail {
     }
   }
 
-  PendingWrites toProto() {
-    return PendingWrites.newBuilder()
+  UncommittedWrites toProto() {
+    return UncommittedWrites.newBuilder()
         .setOperations(operations)
         .addAllTargets(targets)
         .setTruncated(truncated)

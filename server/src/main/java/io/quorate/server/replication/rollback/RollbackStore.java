@@ -9,12 +9,12 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.View;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.LostRecord;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
@@ -228,13 +228,13 @@ public final class RollbackStore {
     Path replays = directory.resolve(rollback.getName() + REPLAY_WRITES);
     long next =
         switch (part) {
-          case LOST_RECORDS ->
+          case ROLLED_BACK_RECORDS ->
               page(
                   directory.resolve(rollback.getName() + RECORDS),
                   from,
-                  LostRecord.parser(),
+                  RolledBackRecord.parser(),
                   reply::addRecords);
-          case LOST_CHANGES ->
+          case ROLLED_BACK_CHANGES ->
               page(changes(rollback), from, ChangeHeader.parser(), reply::addChanges);
           case REPLAY_WRITES ->
               Files.exists(replays)
@@ -275,7 +275,7 @@ public final class RollbackStore {
     Path file = directory.resolve(rollback.getName() + CHANGES);
     if (!Files.exists(file)) {
       var changes = new ArrayList<>(RolledBackOperations.operations(Path.of(rollback.getFile())));
-      Consumer<LostRecord> add =
+      Consumer<RolledBackRecord> add =
           record -> {
             var change =
                 ChangeHeader.newBuilder()
@@ -290,7 +290,11 @@ public final class RollbackStore {
       long from = 0;
       do {
         from =
-            page(directory.resolve(rollback.getName() + RECORDS), from, LostRecord.parser(), add);
+            page(
+                directory.resolve(rollback.getName() + RECORDS),
+                from,
+                RolledBackRecord.parser(),
+                add);
       } while (from != 0);
       append(file, changes);
     }

@@ -13,7 +13,7 @@ import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.KeyValue;
-import io.quorate.proto.v1.LostRecord;
+import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -124,9 +124,9 @@ final class RolledBackChanges {
     DurableFiles.sync(file);
   }
 
-  private LostRecord record(Name name, LastChange last) {
+  private RolledBackRecord record(Name name, LastChange last) {
     var record =
-        LostRecord.newBuilder()
+        RolledBackRecord.newBuilder()
             .setCollection(name.collection)
             .setKey(name.key)
             .setLeaseId(last.leaseId)

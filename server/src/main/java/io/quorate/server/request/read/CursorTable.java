@@ -3,8 +3,8 @@ package io.quorate.server.request.read;
 import io.quorate.command.Bytes;
 import io.quorate.engine.View;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.storage.state.StateAccess;
@@ -63,7 +63,7 @@ final class CursorTable implements AutoCloseable {
   }
 
   /** Pins a view, evicting another one if the table is full. Takes ownership of the view. */
-  Pin pin(View view, long generation, Evidence header) {
+  Pin pin(View view, long generation, ResponseHeader header) {
     sweep();
     Pin pin;
     Optional<Pin> evicted = Optional.empty();
@@ -163,7 +163,7 @@ final class CursorTable implements AutoCloseable {
   final class Pin implements AutoCloseable {
     private final long id;
     private final long generation;
-    private final Evidence header;
+    private final ResponseHeader header;
     private final Object readLock = new Object();
     private @Nullable View view; // guarded by reading
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
@@ -171,7 +171,7 @@ final class CursorTable implements AutoCloseable {
     private volatile boolean continued;
     private volatile boolean finished;
 
-    private Pin(long id, View view, long generation, Evidence header) {
+    private Pin(long id, View view, long generation, ResponseHeader header) {
       this.id = id;
       this.view = view;
       this.generation = generation;
@@ -179,7 +179,7 @@ final class CursorTable implements AutoCloseable {
     }
 
     /** Returns the response header of the first page, which also applies to all later pages. */
-    Evidence header() {
+    ResponseHeader header() {
       return header;
     }
 

@@ -2,8 +2,8 @@ package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
 import io.quorate.kv.ScanSlice;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestMemory;
@@ -36,7 +36,7 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
     return range.read(handle.view().metered(memory::grow), from);
   }
 
-  CursorTable.Pin pin(ViewHandle handle, Evidence header) {
+  CursorTable.Pin pin(ViewHandle handle, ResponseHeader header) {
     CursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header);
     handle.keep();
     return pin;
@@ -60,7 +60,7 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
     }
 
     @Override
-    public ReadReply finish(ScanSlice slice, ViewHandle handle, Evidence header) {
+    public ReadReply finish(ScanSlice slice, ViewHandle handle, ResponseHeader header) {
       ScanPage.Builder page = ScanRange.page(slice);
       if (!slice.resume().isEmpty()) {
         PageToken next =
@@ -69,7 +69,7 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
                 : PageToken.unpinned(range, slice.resume());
         page.setNextPage(next.encode());
       }
-      return ReadReply.newBuilder().setScan(page).setEvidence(header).build();
+      return ReadReply.newBuilder().setScan(page).setHeader(header).build();
     }
   }
 
@@ -87,7 +87,7 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
     }
 
     @Override
-    public ReadApi.PinnedScan finish(ScanSlice slice, ViewHandle handle, Evidence header) {
+    public ReadApi.PinnedScan finish(ScanSlice slice, ViewHandle handle, ResponseHeader header) {
       return slice.resume().isEmpty() || slice.records().size() == range.limit()
           ? new StreamedScan(range, slice, header, null, failures)
           : new StreamedScan(range, slice, header, pin(handle, header), failures);

@@ -2,10 +2,10 @@ package io.quorate.server.request.read;
 
 import io.quorate.engine.View;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
-import io.quorate.proto.v1.Token;
 import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.GroupIdCodec;
@@ -126,7 +126,7 @@ final class ReadBarrier {
   OptionalLong staleness(ReadCondition condition, View view) {
     return switch (condition) {
       case ReadCondition.Local _ -> OptionalLong.of(stalenessBound(view));
-      case ReadCondition.AtToken(Token token) -> {
+      case ReadCondition.AtToken(ConsistencyToken token) -> {
         checkInHistory(token, view);
         yield OptionalLong.of(stalenessBound(view));
       }
@@ -212,7 +212,7 @@ final class ReadBarrier {
     return RequestException.of(ErrorCode.STALENESS_NOT_MET, Outcome.NOT_APPLIED, message);
   }
 
-  private CompletableFuture<ReadCondition> atToken(Token token, Deadline deadline) {
+  private CompletableFuture<ReadCondition> atToken(ConsistencyToken token, Deadline deadline) {
     if (token.getIndex() < 0 || token.getTerm() < 0 || token.getEpoch() < 0) {
       throw RequestException.invalid("invalid consistency token");
     }
@@ -233,7 +233,7 @@ final class ReadBarrier {
         CompletableFuture.completedFuture(new ReadCondition.AtToken(token)), deadline);
   }
 
-  private static void checkInHistory(Token token, View view) {
+  private static void checkInHistory(ConsistencyToken token, View view) {
     if (view.onHistory(token.getEpoch(), token.getTerm(), token.getIndex())) {
       return;
     }
@@ -264,7 +264,7 @@ final class ReadBarrier {
   private static long term(ReadCondition condition) {
     return switch (condition) {
       case ReadCondition.Local _ -> Long.MAX_VALUE;
-      case ReadCondition.AtToken(Token token) -> token.getTerm();
+      case ReadCondition.AtToken(ConsistencyToken token) -> token.getTerm();
       case ReadCondition.Confirmed(ReadPoint point) -> point.term();
       case ReadCondition.Leased(ReadPoint point) -> point.term();
       case ReadCondition.Bounded(ReadPoint point, long _) -> point.term();

@@ -2,9 +2,9 @@ package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemory;
 import java.util.ArrayList;
@@ -83,10 +83,10 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
 
   @Override
   public List<ReadReply> finish(
-      List<ReadReply.Builder> replies, ViewHandle handle, Evidence header) {
+      List<ReadReply.Builder> replies, ViewHandle handle, ResponseHeader header) {
     var finished = new ArrayList<ReadReply>(replies.size());
     for (ReadReply.Builder reply : replies) {
-      finished.add(reply.setEvidence(header).build());
+      finished.add(reply.setHeader(header).build());
     }
     return finished;
   }

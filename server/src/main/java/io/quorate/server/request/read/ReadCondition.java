@@ -1,6 +1,6 @@
 package io.quorate.server.request.read;
 
-import io.quorate.proto.v1.Token;
+import io.quorate.proto.v1.ConsistencyToken;
 
 /**
  * The condition under which this node may serve a read. It must hold before the view is opened, and
@@ -31,7 +31,7 @@ sealed interface ReadCondition {
   /**
    * Requires the local state to have reached the log position in the client's consistency token.
    */
-  record AtToken(Token token) implements ReadCondition {
+  record AtToken(ConsistencyToken token) implements ReadCondition {
     @Override
     public long index() {
       return token.getIndex();

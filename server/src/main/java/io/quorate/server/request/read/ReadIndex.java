@@ -1,7 +1,7 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.ReplicaSet;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermRequest;
@@ -199,8 +199,8 @@ public final class ReadIndex implements AutoCloseable {
       List<String> others = candidates.stream().filter(member -> !member.equals(self)).toList();
       onResponse(self, point.term());
       Duration timeout = consensus.minElectionTimeout();
-      LinkFrame termRequest =
-          LinkFrame.newBuilder()
+      PeerFrame termRequest =
+          PeerFrame.newBuilder()
               .setTermRequest(TermRequest.newBuilder().setTerm(point.term()))
               .build();
       for (String voter : others) {

@@ -1,6 +1,6 @@
 package io.quorate.server.request.read;
 
-import io.quorate.proto.v1.Evidence;
+import io.quorate.proto.v1.ResponseHeader;
 
 /**
  * A read that is split into two steps, so that its {@link ReadCondition} can be rechecked between
@@ -15,5 +15,5 @@ interface ReadOperation<B, T> {
 
   B read(ViewHandle handle);
 
-  T finish(B result, ViewHandle handle, Evidence header);
+  T finish(B result, ViewHandle handle, ResponseHeader header);
 }

@@ -3,11 +3,11 @@ package io.quorate.server.request.read;
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexBehindException;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Deadline;
@@ -197,8 +197,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
                 @Override
                 public ReadReply finish(
-                    ReadReply.Builder reply, ViewHandle handle, Evidence header) {
-                  return reply.setEvidence(header).build();
+                    ReadReply.Builder reply, ViewHandle handle, ResponseHeader header) {
+                  return reply.setHeader(header).build();
                 }
               });
         });
@@ -275,7 +275,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     } else {
       page.setNextPage(pin.token(range, resume).encode());
     }
-    return ReadReply.newBuilder().setScan(page).setEvidence(pin.header()).build();
+    return ReadReply.newBuilder().setScan(page).setHeader(pin.header()).build();
   }
 
   private <B, T> CompletableFuture<T> serve(

@@ -1,6 +1,6 @@
 package io.quorate.server.request.read;
 
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.server.api.Causes;
@@ -71,7 +71,7 @@ final class RemoteReadIndex {
     long sent = nanoTime.getAsLong();
     NodeThreads.whenDone(
         transport.request(
-            pending.leader, LinkFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
+            pending.leader, PeerFrame.newBuilder().setReadIndexRequest(request).build(), deadline),
         (frame, failure) -> {
           if (frame != null && frame.hasReadIndex()) {
             var reply = frame.getReadIndex();

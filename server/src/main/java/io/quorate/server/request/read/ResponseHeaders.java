@@ -2,8 +2,8 @@ package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
 import io.quorate.engine.View;
-import io.quorate.proto.v1.Evidence;
-import io.quorate.proto.v1.Token;
+import io.quorate.proto.v1.ConsistencyToken;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
@@ -25,9 +25,9 @@ final class ResponseHeaders {
     this.nodeName = nodeName;
   }
 
-  Evidence of(View view, ReadCondition condition, long stalenessMs) {
+  ResponseHeader of(View view, ReadCondition condition, long stalenessMs) {
     Leadership leadership = consensus.leadership();
-    return Evidence.newBuilder()
+    return ResponseHeader.newBuilder()
         .setNode(nodeName)
         .setRole(leadership.role().label())
         .setEpoch(view.epoch())
@@ -37,7 +37,7 @@ final class ResponseHeaders {
         .setMethod(condition.method())
         .setStalenessMs(stalenessMs)
         .setToken(
-            Token.newBuilder()
+            ConsistencyToken.newBuilder()
                 .setGroup(groupBytes())
                 .setEpoch(view.epoch())
                 .setTerm(view.applied().term())

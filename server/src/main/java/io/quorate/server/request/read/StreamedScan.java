@@ -1,7 +1,7 @@
 package io.quorate.server.request.read;
 
 import io.quorate.kv.ScanSlice;
-import io.quorate.proto.v1.Evidence;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.ReadApi;
 import java.util.Objects;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamedScan implements ReadApi.PinnedScan {
   private final ScanRange range;
-  private final Evidence header;
+  private final ResponseHeader header;
   private final CursorTable.@Nullable Pin pin;
   private final ReadFailures failures;
   private boolean first = true; // the first page has been read but not yet returned
@@ -28,7 +28,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
   StreamedScan(
       ScanRange range,
       ScanSlice firstPage,
-      Evidence header,
+      ResponseHeader header,
       CursorTable.@Nullable Pin pin,
       ReadFailures failures) {
     this.range = range;
@@ -47,7 +47,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
     }
     first = false;
     remaining -= last.records().size();
-    ScanPage.Builder page = ScanRange.page(last).setEvidence(header);
+    ScanPage.Builder page = ScanRange.page(last).setHeader(header);
     if (isLast()) {
       close();
     } else {

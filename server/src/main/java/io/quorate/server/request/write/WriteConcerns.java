@@ -246,7 +246,7 @@ public final class WriteConcerns {
             .setOutcome(Outcome.APPLIED)
             .setIndex(index)
             .addAllAcknowledgedBy(acknowledgedBy)
-            .setWanted(required)
+            .setRequiredMembers(required)
             .setMessage(
                 "committed at index "
                     + index

@@ -2,7 +2,7 @@ package io.quorate.server.request.write;
 
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
@@ -228,7 +228,7 @@ public final class WriteForwarder implements WriteApi {
     if (!sent.isEmpty()) {
       Executor replyExecutor = sent.getFirst().replyExecutor;
       NodeThreads.whenDone(
-          transport.request(leader, LinkFrame.newBuilder().setForward(forward).build(), last),
+          transport.request(leader, PeerFrame.newBuilder().setForward(forward).build(), last),
           (response, failure) ->
               Futures.executeOrRun(
                   replyExecutor, () -> handleResponse(leader, sent, response, failure)));
@@ -242,7 +242,7 @@ public final class WriteForwarder implements WriteApi {
   private void handleResponse(
       String leader,
       List<ForwardedWrite> frame,
-      @Nullable LinkFrame response,
+      @Nullable PeerFrame response,
       @Nullable Throwable failure) {
     List<ForwardResult> results =
         response == null ? List.of() : response.getForwarded().getResultsList();

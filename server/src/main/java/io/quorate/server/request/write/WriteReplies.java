@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ResultCodec;
 import io.quorate.proto.v1.Concern;
-import io.quorate.proto.v1.Token;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.GroupIdCodec;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class WriteReplies {
       WriteReply.Builder reply =
           WriteReply.newBuilder()
               .setToken(
-                  Token.newBuilder()
+                  ConsistencyToken.newBuilder()
                       .setGroup(group)
                       .setEpoch(TermHistory.epochOf(proposal.term()))
                       .setTerm(proposal.term())

@@ -1,8 +1,8 @@
 package io.quorate.server.storage.index;
 
 import io.quorate.document.TextQuery;
-import io.quorate.proto.v1.Excerpt;
-import io.quorate.proto.v1.Piece;
+import io.quorate.proto.v1.Fragment;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.server.storage.index.TextAnalyzer.Token;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,11 +35,11 @@ final class Highlighter {
    * Returns one excerpt for each searched field that matches, taken from the field's first matching
    * value.
    */
-  List<Excerpt> of(SortedMap<String, List<String>> texts) {
-    var excerpts = new ArrayList<Excerpt>();
+  List<Highlight> of(SortedMap<String, List<String>> texts) {
+    var excerpts = new ArrayList<Highlight>();
     for (String field : fields) {
       for (String text : texts.getOrDefault(field, List.of())) {
-        Excerpt excerpt = excerpt(field, text);
+        Highlight excerpt = excerpt(field, text);
         if (excerpt != null) {
           excerpts.add(excerpt);
           break;
@@ -49,7 +49,7 @@ final class Highlighter {
     return excerpts;
   }
 
-  private @Nullable Excerpt excerpt(String field, String text) {
+  private @Nullable Highlight excerpt(String field, String text) {
     List<Token> found =
         analyzer.tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length()))).stream()
             .filter(token -> wanted.contains(token.term()))
@@ -76,7 +76,7 @@ final class Highlighter {
             : nextWordStart(text, first.start() - LEADING_CONTEXT_CHARS, first.start());
     int end = Math.max(first.end(), start + EXCERPT_CHARS);
     end = end >= text.length() ? text.length() : lastBoundary(text, first.end(), end);
-    var excerpt = Excerpt.newBuilder().setField(field);
+    var excerpt = Highlight.newBuilder().setField(field);
     int matchStart = start;
     int shown = start;
     for (Token token : found) {
@@ -95,9 +95,9 @@ final class Highlighter {
     return excerpt.build();
   }
 
-  private static void addFragment(Excerpt.Builder excerpt, String text, boolean match) {
+  private static void addFragment(Highlight.Builder excerpt, String text, boolean match) {
     if (!text.isEmpty()) {
-      excerpt.addPieces(Piece.newBuilder().setText(text).setMatch(match));
+      excerpt.addFragments(Fragment.newBuilder().setText(text).setMatch(match));
     }
   }
 

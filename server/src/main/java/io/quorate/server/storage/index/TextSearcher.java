@@ -6,7 +6,7 @@ import io.quorate.document.SearchHit;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.TextQuery;
-import io.quorate.proto.v1.Excerpt;
+import io.quorate.proto.v1.Highlight;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -108,7 +108,7 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
   }
 
   @Override
-  public List<Excerpt> excerpts(TextQuery request, SortedMap<String, List<String>> texts) {
+  public List<Highlight> excerpts(TextQuery request, SortedMap<String, List<String>> texts) {
     return new Highlighter(request).of(texts);
   }
 

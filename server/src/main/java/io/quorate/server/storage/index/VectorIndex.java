@@ -5,7 +5,7 @@ import io.quorate.document.DistinctVectors;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.View;
-import io.quorate.proto.v1.Metric;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.store.Hash128;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -130,7 +130,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
 
   private void add(Bytes key, float[] components, BytesRef holder) throws IOException {
     if (position.scale() == 0) {
-      position = position.scaled(vectors.metric() == Metric.COSINE ? 1 : scale(components));
+      position = position.scaled(vectors.metric() == DistanceMetric.COSINE ? 1 : scale(components));
     }
     Document document = newDocument(key);
     document.add(
@@ -147,7 +147,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
    * metric uses a greater length. The factor is a power of two, which makes scaling exact.
    */
   private float scale(float[] first) {
-    int length = vectors.metric() == Metric.EUCLIDEAN ? 16 : 0;
+    int length = vectors.metric() == DistanceMetric.EUCLIDEAN ? 16 : 0;
     double squares = 0;
     for (float component : first) {
       squares += (double) component * component;

@@ -176,7 +176,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () -> {
-          if (request.getMode().isEmpty() || request.getPlan()) {
+          if (request.getMode().isEmpty() || request.getDryRun()) {
             throw RequestException.invalid(
                 "a mode change requires a mode and does not support a dry run (plan)");
           }

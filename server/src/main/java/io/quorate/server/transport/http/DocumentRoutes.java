@@ -8,13 +8,13 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteDocumentsResult;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DropCollection;
-import io.quorate.proto.v1.Excerpt;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.ListCollections;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Precondition;
@@ -87,7 +87,7 @@ final class DocumentRoutes {
           collection.getDimension(),
           Similarity.valueOf(collection.getMetric().name()),
           List.copyOf(collection.getIndexesList()),
-          List.copyOf(collection.getTextsList()),
+          List.copyOf(collection.getTextFieldsList()),
           TextFields.analyzerOf(collection),
           collection.getDocuments());
     }
@@ -234,10 +234,10 @@ final class DocumentRoutes {
           List<ExcerptReply> excerpts) {}
 
   record ExcerptReply(String field, List<PieceReply> pieces) {
-    static ExcerptReply of(Excerpt excerpt) {
+    static ExcerptReply of(Highlight excerpt) {
       return new ExcerptReply(
           excerpt.getField(),
-          excerpt.getPiecesList().stream()
+          excerpt.getFragmentsList().stream()
               .map(piece -> new PieceReply(piece.getText(), piece.getMatch()))
               .toList());
     }
@@ -323,9 +323,9 @@ final class DocumentRoutes {
             .setName(request.name)
             .setDimension(request.dimension == null ? 0 : request.dimension)
             .addAllIndexes(request.indexes == null ? List.of() : request.indexes)
-            .addAllTexts(request.texts == null ? List.of() : request.texts);
+            .addAllTextFields(request.texts == null ? List.of() : request.texts);
     if (request.metric != null) {
-      collection.setMetric(Metric.valueOf(request.metric.name()));
+      collection.setMetric(DistanceMetric.valueOf(request.metric.name()));
     }
     return requests
         .write(
@@ -557,7 +557,7 @@ final class DocumentRoutes {
                   next.isEmpty()
                       ? null
                       : Base64.getUrlEncoder().withoutPadding().encodeToString(next.toByteArray()),
-                  reply.getEvidence().getNode());
+                  reply.getHeader().getNode());
             });
   }
 
@@ -590,7 +590,7 @@ final class DocumentRoutes {
             .setExact(Boolean.TRUE.equals(request.exact))
             .setText(request.text == null ? "" : request.text)
             .addAllTextFields(request.textFields == null ? List.of() : request.textFields)
-            .setAllWords(Boolean.TRUE.equals(request.allWords))
+            .setMatchAllTerms(Boolean.TRUE.equals(request.allWords))
             .setTextWeight(request.textWeight == null ? 1 : request.textWeight);
     return requests
         .read(ReadRequest.newBuilder().setSearchDocuments(search), request.consistency, context)
@@ -608,10 +608,10 @@ final class DocumentRoutes {
                                   idsOnly ? null : document.metadata,
                                   document.vector,
                                   document.vectorOmitted,
-                                  hit.getExcerptsList().stream().map(ExcerptReply::of).toList());
+                                  hit.getHighlightsList().stream().map(ExcerptReply::of).toList());
                             })
                         .toList(),
                     reply.getSearch().getExact(),
-                    reply.getEvidence().getNode()));
+                    reply.getHeader().getNode()));
   }
 }

@@ -193,7 +193,7 @@ final class KeyRoutes {
                       : Base64.getEncoder().encodeToString(kv.getValue().toByteArray()),
                   isText ? null : Encoding.BASE64,
                   kv.getVersion(),
-                  reply.getEvidence().getNode());
+                  reply.getHeader().getNode());
             });
   }
 

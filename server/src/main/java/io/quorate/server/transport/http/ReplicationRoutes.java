@@ -226,7 +226,7 @@ final class ReplicationRoutes {
         PromotionRequest.newBuilder()
             .setNode(Objects.requireNonNullElse(fields.node, self.get().getNodeId()))
             .setAcceptLoss(Boolean.TRUE.equals(fields.acceptLoss))
-            .setPlan(Boolean.TRUE.equals(fields.plan))
+            .setDryRun(Boolean.TRUE.equals(fields.plan))
             .build();
     return run(request);
   }

@@ -1,7 +1,7 @@
 package io.quorate.server.transport.peer;
 
 import com.google.protobuf.ByteString;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.GroupIdCodec;
@@ -19,7 +19,7 @@ public record GroupFrames(ByteString groupId) {
     return new GroupFrames(GroupIdCodec.bytes(groupId));
   }
 
-  public LinkFrame stamp(LinkFrame.Builder frame) {
+  public PeerFrame stamp(PeerFrame.Builder frame) {
     return frame.setProtocol(GroupIdentities.PROTOCOL).setGroupId(groupId).build();
   }
 

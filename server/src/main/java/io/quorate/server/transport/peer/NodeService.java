@@ -13,10 +13,10 @@ import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
-import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
@@ -37,7 +37,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private final HelloService hello;
   private final CheckpointEndpoints checkpoints;
   private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
-  private final Function<TakeOverRequest, TakeOverReply> promotions;
+  private final Function<PromotionStepRequest, PromotionStepReply> promotions;
   private final BiConsumer<String, String> onUnknownGroup;
   private volatile @Nullable JoinService joinService;
 
@@ -55,7 +55,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
       HelloService hello,
       CheckpointEndpoints checkpoints,
       Function<String, Optional<PeerRequestDispatcher>> dispatchers,
-      Function<TakeOverRequest, TakeOverReply> promotions,
+      Function<PromotionStepRequest, PromotionStepReply> promotions,
       BiConsumer<String, String> onUnknownGroup) {
     this.onUnknownGroup = onUnknownGroup;
     this.hello = hello;
@@ -76,7 +76,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void takeOver(TakeOverRequest request, StreamObserver<TakeOverReply> reply) {
+  public void takeOver(PromotionStepRequest request, StreamObserver<PromotionStepReply> reply) {
     reply.onNext(promotions.apply(request));
     reply.onCompleted();
   }
@@ -103,9 +103,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
+  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
     // Without a cancel handler, replying to a disconnected peer would throw.
-    ((ServerCallStreamObserver<LinkFrame>) replies).setOnCancelHandler(() -> {});
+    ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
     return new GroupRouter(replies);
   }
 
@@ -128,17 +128,17 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   /** Routes a peer stream to the dispatcher of the group that its first frame, the hello, names. */
-  private final class GroupRouter implements StreamObserver<LinkFrame> {
-    private final StreamObserver<LinkFrame> replies;
-    private @Nullable StreamObserver<LinkFrame> delegate;
+  private final class GroupRouter implements StreamObserver<PeerFrame> {
+    private final StreamObserver<PeerFrame> replies;
+    private @Nullable StreamObserver<PeerFrame> delegate;
     private boolean rejected;
 
-    GroupRouter(StreamObserver<LinkFrame> replies) {
+    GroupRouter(StreamObserver<PeerFrame> replies) {
       this.replies = replies;
     }
 
     @Override
-    public void onNext(LinkFrame frame) {
+    public void onNext(PeerFrame frame) {
       if (delegate == null && !rejected) {
         Optional<PeerRequestDispatcher> dispatcher =
             dispatchers.apply(frame.getHello().getGroupId());
@@ -155,7 +155,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
       }
     }
 
-    private RequestException rejection(LinkFrame frame) {
+    private RequestException rejection(PeerFrame frame) {
       if (!frame.hasHello()) {
         return RequestException.invalid("a peer stream must begin with a hello frame");
       }

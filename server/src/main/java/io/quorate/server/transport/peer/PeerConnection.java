@@ -5,9 +5,9 @@ import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.LinkHello;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
@@ -52,12 +52,12 @@ final class PeerConnection {
 
   private static final class PendingRequest {
     final long id;
-    final LinkFrame frame;
+    final PeerFrame frame;
     final Deadline deadline;
-    final CompletableFuture<LinkFrame> response = new CompletableFuture<>();
+    final CompletableFuture<PeerFrame> response = new CompletableFuture<>();
     boolean sent; // accessed only in the context
 
-    PendingRequest(long id, LinkFrame frame, Deadline deadline) {
+    PendingRequest(long id, PeerFrame frame, Deadline deadline) {
       this.id = id;
       this.frame = frame;
       this.deadline = deadline;
@@ -68,7 +68,7 @@ final class PeerConnection {
   private final String address;
   private final Dialer dialer;
   private final GroupFrames frames;
-  private final Supplier<LinkHello> hello;
+  private final Supplier<PeerHello> hello;
   private final PeerConnectionListener listener;
   private final Executor sender;
   private final Duration reconnectDelay;
@@ -105,7 +105,7 @@ final class PeerConnection {
       String address,
       Dialer dialer,
       GroupFrames frames,
-      Supplier<LinkHello> hello,
+      Supplier<PeerHello> hello,
       PeerConnectionListener listener,
       Executor sender,
       Duration reconnectDelay,
@@ -149,7 +149,7 @@ final class PeerConnection {
     return roundTrips.shortest();
   }
 
-  CompletableFuture<LinkFrame> request(LinkFrame frame, Deadline deadline) {
+  CompletableFuture<PeerFrame> request(PeerFrame frame, Deadline deadline) {
     long id = lastId.incrementAndGet();
     PendingRequest request =
         new PendingRequest(id, frames.stamp(frame.toBuilder().setId(id)), deadline);
@@ -188,7 +188,7 @@ final class PeerConnection {
     return request.response;
   }
 
-  void sendNotification(LinkFrame frame) {
+  void sendNotification(PeerFrame frame) {
     context.executeLater(
         () -> {
           Stream open = ensureStream();
@@ -261,17 +261,17 @@ final class PeerConnection {
       Stream opening = new Stream(dialer.dial(address));
       stream = opening;
       opening.requests =
-          (ClientCallStreamObserver<LinkFrame>) NodeGrpc.newStub(opening.channel).link(opening);
+          (ClientCallStreamObserver<PeerFrame>) NodeGrpc.newStub(opening.channel).link(opening);
       write(opening, helloFrame());
     }
     return stream;
   }
 
-  private LinkFrame helloFrame() {
-    return frames.stamp(LinkFrame.newBuilder().setHello(hello.get()));
+  private PeerFrame helloFrame() {
+    return frames.stamp(PeerFrame.newBuilder().setHello(hello.get()));
   }
 
-  private void write(Stream open, LinkFrame frame) {
+  private void write(Stream open, PeerFrame frame) {
     try {
       open.requests.onNext(frame);
     } catch (IllegalStateException e) { // already closed; onError will follow
@@ -279,7 +279,7 @@ final class PeerConnection {
     }
   }
 
-  private void onHello(Stream source, LinkHello response) {
+  private void onHello(Stream source, PeerHello response) {
     if (source != stream) {
       return;
     }
@@ -319,7 +319,7 @@ final class PeerConnection {
     if (now - current.measuredAt > RTT_INTERVAL_NANOS) {
       current.measuredAt = now;
       // Measure the round-trip time: the frame ID is the send time, and the peer echoes it.
-      write(current, frames.stamp(LinkFrame.newBuilder().setId(now).setHello(hello.get())));
+      write(current, frames.stamp(PeerFrame.newBuilder().setId(now).setHello(hello.get())));
     }
     long idleNanos = now - lastReceivedAt;
     if (pending.isEmpty() || idleNanos < PROBE_AFTER_NANOS) {
@@ -397,12 +397,12 @@ final class PeerConnection {
   }
 
   /** One gRPC stream to the peer, and the observer of its responses. */
-  private final class Stream implements StreamObserver<LinkFrame> {
+  private final class Stream implements StreamObserver<PeerFrame> {
     final ManagedChannel channel;
     final long openedAt = System.nanoTime();
 
     @SuppressWarnings("NullAway.Init") // set right after construction
-    ClientCallStreamObserver<LinkFrame> requests;
+    ClientCallStreamObserver<PeerFrame> requests;
 
     boolean handshakeDone;
     boolean probed;
@@ -414,7 +414,7 @@ final class PeerConnection {
     }
 
     @Override
-    public void onNext(LinkFrame frame) {
+    public void onNext(PeerFrame frame) {
       lastReceivedAt = System.nanoTime();
       var rejection = frames.rejection(frame.getProtocol(), frame.getGroupId());
       if (rejection.isPresent()) {

@@ -1,8 +1,8 @@
 package io.quorate.server.transport.peer;
 
 import io.grpc.ManagedChannel;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.LinkHello;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
@@ -104,7 +104,7 @@ public final class PeerConnectionManager
   }
 
   @Override
-  public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+  public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
     PeerConnection connection = connectionTo(peer);
     if (connection == null) {
       return CompletableFuture.failedFuture(
@@ -116,7 +116,7 @@ public final class PeerConnectionManager
   }
 
   @Override
-  public void sendNotification(String peer, LinkFrame notification) {
+  public void sendNotification(String peer, PeerFrame notification) {
     PeerConnection connection = connectionTo(peer);
     if (connection != null) {
       connection.sendNotification(notification);
@@ -158,8 +158,8 @@ public final class PeerConnectionManager
     return consensus.membership().peer(peer).map(PeerAddress::grpc).filter(grpc -> !grpc.isEmpty());
   }
 
-  private LinkHello hello(String peer) {
-    return LinkHello.newBuilder()
+  private PeerHello hello(String peer) {
+    return PeerHello.newBuilder()
         .setGroupId(consensus.groupId())
         .setFrom(consensus.self())
         .setTo(peer)

@@ -5,12 +5,12 @@ import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.command.DecodedSize;
-import io.quorate.proto.internal.v1.ElectionAnswer;
+import io.quorate.proto.internal.v1.FailureReportReply;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.LinkHello;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -63,8 +63,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
    * Starts serving a peer's stream and returns the observer for its incoming frames. The caller
    * must already have installed a cancel handler on {@code replies}.
    */
-  public StreamObserver<LinkFrame> serve(StreamObserver<LinkFrame> replies) {
-    ServedStream stream = new ServedStream((ServerCallStreamObserver<LinkFrame>) replies);
+  public StreamObserver<PeerFrame> serve(StreamObserver<PeerFrame> replies) {
+    ServedStream stream = new ServedStream((ServerCallStreamObserver<PeerFrame>) replies);
     streams.add(stream);
     if (closed) {
       close();
@@ -88,19 +88,19 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     streams.clear();
   }
 
-  private final class ServedStream implements StreamObserver<LinkFrame> {
+  private final class ServedStream implements StreamObserver<PeerFrame> {
     // Guarded by its own monitor, because responses are sent from any thread.
-    private final ServerCallStreamObserver<LinkFrame> replies;
+    private final ServerCallStreamObserver<PeerFrame> replies;
     private String peer = ""; // set by the handshake
     private boolean handshakeDone; // accessed only by gRPC's serialized callbacks
     private boolean terminated;
 
-    ServedStream(ServerCallStreamObserver<LinkFrame> replies) {
+    ServedStream(ServerCallStreamObserver<PeerFrame> replies) {
       this.replies = replies;
     }
 
     @Override
-    public void onNext(LinkFrame frame) {
+    public void onNext(PeerFrame frame) {
       if (terminated) {
         return;
       }
@@ -129,8 +129,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
       }
     }
 
-    private void handleHello(LinkFrame frame) {
-      LinkHello hello = frame.getHello();
+    private void handleHello(PeerFrame frame) {
+      PeerHello hello = frame.getHello();
       if (!hello.getTo().equals(consensus.self())) {
         reject(
             RequestException.refused(
@@ -148,16 +148,16 @@ public final class PeerRequestDispatcher implements AutoCloseable {
         handshakeDone = true;
         peer = hello.getFrom();
         var response =
-            LinkHello.newBuilder()
+            PeerHello.newBuilder()
                 .setGroupId(consensus.groupId())
                 .setFrom(consensus.self())
                 .setTo(hello.getFrom())
                 .setIncarnation(incarnation);
-        reply(LinkFrame.newBuilder().setId(frame.getId()).setHello(response));
+        reply(PeerFrame.newBuilder().setId(frame.getId()).setHello(response));
       }
     }
 
-    private void dispatch(LinkFrame frame) {
+    private void dispatch(PeerFrame frame) {
       try {
         frames
             .rejection(frame.getProtocol(), frame.getGroupId())
@@ -174,22 +174,23 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                   handlers
                       .readIndex()
                       .apply(frame.getReadIndexRequest())
-                      .thenApply(index -> LinkFrame.newBuilder().setReadIndex(index)));
+                      .thenApply(index -> PeerFrame.newBuilder().setReadIndex(index)));
           case STATUS_REQUEST ->
-              reply(LinkFrame.newBuilder().setId(frame.getId()).setStatus(handlers.status().get()));
-          case PROGRESS_WANTED -> handlers.progressWanted().run();
+              reply(PeerFrame.newBuilder().setId(frame.getId()).setStatus(handlers.status().get()));
+          case PROGRESS_REQUEST -> handlers.progressWanted().run();
           case PROGRESS -> handlers.progress().accept(frame.getProgress());
           case REPLICAS -> handlers.replicas().accept(frame.getReplicas());
-          case COMMON_LOG -> handlers.minMatchIndex().accept(frame.getCommonLog().getMatchIndex());
+          case MIN_MATCH_INDEX ->
+              handlers.minMatchIndex().accept(frame.getMinMatchIndex().getMatchIndex());
           case LEADER_LOST -> handlers.leaderLost().accept(peer, frame.getLeaderLost());
           case LEADERSHIP_INTENT -> handlers.intent().accept(frame.getLeadershipIntent());
-          case ELECTION_QUESTION ->
+          case FAILURE_REPORT_REQUEST ->
               reply(
                   frame,
                   handlers
                       .election()
-                      .apply(peer, frame.getElectionQuestion())
-                      .thenApply(response -> LinkFrame.newBuilder().setElectionAnswer(response)));
+                      .apply(peer, frame.getFailureReportRequest())
+                      .thenApply(response -> PeerFrame.newBuilder().setFailureReport(response)));
           case FORMER_LEADER ->
               reply(
                   frame,
@@ -198,44 +199,44 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                       .apply(frame.getFormerLeader())
                       .thenApply(
                           done ->
-                              LinkFrame.newBuilder()
-                                  .setElectionAnswer(ElectionAnswer.getDefaultInstance())));
+                              PeerFrame.newBuilder()
+                                  .setFailureReport(FailureReportReply.getDefaultInstance())));
           case COMPARE ->
               reply(
                   frame,
                   handlers
                       .compare()
                       .apply(frame.getCompare())
-                      .thenApply(response -> LinkFrame.newBuilder().setCompared(response)));
+                      .thenApply(response -> PeerFrame.newBuilder().setCompareReply(response)));
           case HELLO,
               FORWARDED,
               TERM,
               READ_INDEX,
               STATUS,
-              ELECTION_ANSWER,
-              COMPARED,
+              FAILURE_REPORT,
+              COMPARE_REPLY,
               ERROR,
               KIND_NOT_SET ->
               throw RequestException.invalid("frame type is not a request: " + frame.getKindCase());
         }
       } catch (RuntimeException e) {
-        reply(LinkFrame.newBuilder().setId(frame.getId()).setError(StatusMapper.errorOf(e)));
+        reply(PeerFrame.newBuilder().setId(frame.getId()).setError(StatusMapper.errorOf(e)));
       }
     }
 
-    private void reply(LinkFrame request, CompletableFuture<LinkFrame.Builder> response) {
+    private void reply(PeerFrame request, CompletableFuture<PeerFrame.Builder> response) {
       NodeThreads.whenDone(
           response,
           (frame, failure) ->
               reply(
                   (frame == null
-                          ? LinkFrame.newBuilder().setError(StatusMapper.errorOf(failure))
+                          ? PeerFrame.newBuilder().setError(StatusMapper.errorOf(failure))
                           : frame)
                       .setId(request.getId())));
     }
 
-    private void reply(LinkFrame.Builder frame) {
-      LinkFrame built = frames.stamp(frame);
+    private void reply(PeerFrame.Builder frame) {
+      PeerFrame built = frames.stamp(frame);
       synchronized (replies) {
         if (!terminated) {
           replies.onNext(built);
@@ -263,7 +264,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
    * with several voters, only a voter may confirm. The term is sufficient, because a voter advances
    * its term before it votes for another leader.
    */
-  private LinkFrame.Builder term() {
+  private PeerFrame.Builder term() {
     if (!handlers.healthy().getAsBoolean()) {
       throw RequestException.unavailable("this node is halted and cannot confirm leadership");
     }
@@ -277,10 +278,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
       throw RequestException.unavailable(
           "this node is not active in its group and cannot confirm leadership");
     }
-    return LinkFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(leadership.term()));
+    return PeerFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(leadership.term()));
   }
 
-  private CompletableFuture<LinkFrame.Builder> forward(ForwardRequest request, String peer) {
+  private CompletableFuture<PeerFrame.Builder> forward(ForwardRequest request, String peer) {
     List<WriteRequest> writes = request.getWritesList();
     Deadline latest = Deadline.ofRequest(1);
     for (WriteRequest write : writes) {
@@ -317,7 +318,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                 remainingBytes -= limited.getSerializedSize();
                 reply.addResults(limited);
               }
-              return LinkFrame.newBuilder().setForwarded(reply);
+              return PeerFrame.newBuilder().setForwarded(reply);
             });
   }
 

@@ -2,8 +2,8 @@ package io.quorate.server.transport.peer;
 
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
-import io.quorate.proto.internal.v1.ElectionAnswer;
-import io.quorate.proto.internal.v1.ElectionQuestion;
+import io.quorate.proto.internal.v1.FailureReportReply;
+import io.quorate.proto.internal.v1.FailureReportRequest;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
@@ -54,6 +54,6 @@ public record PeerRequestHandlers(
     LongConsumer minMatchIndex,
     BiConsumer<String, LeaderLost> leaderLost,
     Consumer<LeadershipIntent> intent,
-    BiFunction<String, ElectionQuestion, CompletableFuture<ElectionAnswer>> election,
+    BiFunction<String, FailureReportRequest, CompletableFuture<FailureReportReply>> election,
     Function<FormerLeader, CompletableFuture<Void>> formerLeader,
     Function<CompareRequest, CompletableFuture<CompareReply>> compare) {}

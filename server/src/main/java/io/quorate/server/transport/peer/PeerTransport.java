@@ -1,6 +1,6 @@
 package io.quorate.server.transport.peer;
 
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.api.Deadline;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,13 +17,13 @@ public interface PeerTransport {
    * RequestException if the peer returns an error. It fails with OVERLOADED, without sending the
    * request, if too many requests to the peer are in flight.
    */
-  CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline);
+  CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline);
 
   /**
    * Sends a one-way frame on a best-effort basis. The frame is dropped if the connection is not
    * open and ready, so callers must resend it if it matters.
    */
-  void sendNotification(String peer, LinkFrame notification);
+  void sendNotification(String peer, PeerFrame notification);
 
   /**
    * Returns whether the last connection attempt to the peer succeeded and that connection is still

@@ -1,8 +1,8 @@
 package io.quorate.server.transport.peer;
 
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.server.replication.promotion.PromotionTransport;
 import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.server.transport.rpc.UnaryCall;
@@ -24,8 +24,8 @@ public final class PromotionClient implements PromotionTransport {
   }
 
   @Override
-  public CompletableFuture<TakeOverReply> send(
-      String address, TakeOverRequest request, Duration timeout) {
+  public CompletableFuture<PromotionStepReply> send(
+      String address, PromotionStepRequest request, Duration timeout) {
     return UnaryCall.future(
         () ->
             NodeGrpc.newFutureStub(channels.to(address))

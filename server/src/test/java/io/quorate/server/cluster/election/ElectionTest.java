@@ -330,7 +330,8 @@ class ElectionTest {
     raft.become(new Leadership(Role.LEADER, 9, "b", true));
     FormerLeader.Builder report = FormerLeader.newBuilder().setNodeId("a").setTerm(8);
     for (int term = 5; term <= 8; term++) {
-      report.addLed(TermLeader.newBuilder().setTerm(term).setNodeId(term % 2 == 0 ? "a" : "c"));
+      report.addTermLeaders(
+          TermLeader.newBuilder().setTerm(term).setNodeId(term % 2 == 0 ? "a" : "c"));
     }
     assertThrows(CompletionException.class, () -> recorder().amend(report.build()).join());
     assertEquals(

@@ -76,7 +76,7 @@ class FormerLeaderReporterTest {
             .setKind("gc")
             .setCause("was paused")
             .setUnknownEntries(2)
-            .addLed(TermLeader.newBuilder().setTerm(5).setNodeId("a"))
+            .addTermLeaders(TermLeader.newBuilder().setTerm(5).setNodeId("a"))
             .build(),
         last);
   }

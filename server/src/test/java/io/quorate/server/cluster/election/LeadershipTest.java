@@ -50,7 +50,7 @@ class LeadershipTest {
                   ? CompletableFuture.completedFuture(
                       NodeStatus.newBuilder()
                           .setState(states.get(id))
-                          .setSuccession(priorities.getOrDefault(id, 100))
+                          .setPriority(priorities.getOrDefault(id, 100))
                           .setLeaderReady(true)
                           .build())
                   : CompletableFuture.failedFuture(RequestException.unavailable("no response")));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.Membership;
@@ -87,7 +87,7 @@ class FastFailoverTest {
 
     void send(String peer, LeadershipIntent intent) {
       connections.sendNotification(
-          peer, LinkFrame.newBuilder().setLeadershipIntent(intent).build());
+          peer, PeerFrame.newBuilder().setLeadershipIntent(intent).build());
     }
 
     @Override

@@ -263,7 +263,7 @@ class MembershipTest {
   @Test
   void aPeerThatWasAddedIsRecordedAsAMember() {
     network.startNode(D, "group");
-    join(D, d -> d.setIntended("learner"));
+    join(D, d -> d.setIntendedRole("learner"));
     reconciler.tick();
     assertTrue(entry("d").joining(), "d was not a member when it was registered");
     reconciler.tick();
@@ -312,7 +312,7 @@ class MembershipTest {
   @Test
   void recordsANewPeerAsAMemberBeforeRemovingIt() {
     network.startNode(D, "group");
-    join(D, d -> d.setIntended("learner"));
+    join(D, d -> d.setIntendedRole("learner"));
     reconciler.tick();
     assertTrue(entry("d").joining());
     admin.remove(D, false, soon());
@@ -442,7 +442,7 @@ class MembershipTest {
   @Test
   void doesNotPromoteAnIntendedLearner() {
     network.startNode(D, "group");
-    join(D, d -> d.setIntended("learner"));
+    join(D, d -> d.setIntendedRole("learner"));
     raft.caughtUp("d");
     reconciler.tick();
     reconciler.tick();
@@ -452,7 +452,7 @@ class MembershipTest {
   @Test
   void witnessVotesAndCannotChangeItsRole() {
     network.startNode(D, "group");
-    join(D, d -> d.setIntended("witness"));
+    join(D, d -> d.setIntendedRole("witness"));
     raft.caughtUp("d");
     reconciler.tick();
     reconciler.tick();
@@ -466,25 +466,26 @@ class MembershipTest {
   void allowsOneWitnessThatReplacesNoDataMember() {
     raft.unresponsive("b");
     network.startNode(B2, "").startNode(D, "");
-    assertTrue(rejectionMessage(join(B2, b -> b.setIntended("witness"))).contains("another name"));
-    assertFalse(join(D, d -> d.setIntended("witness")).hasError());
+    assertTrue(
+        rejectionMessage(join(B2, b -> b.setIntendedRole("witness"))).contains("another name"));
+    assertFalse(join(D, d -> d.setIntendedRole("witness")).hasError());
     PeerAddress e = peer("e");
     network.startNode(e, "");
     assertTrue(
-        rejectionMessage(join(e, it -> it.setIntended("witness"))).contains("node remove d"));
+        rejectionMessage(join(e, it -> it.setIntendedRole("witness"))).contains("node remove d"));
     PeerAddress d2 = peer("d2", "d");
     network.startNode(d2, "");
-    assertFalse(join(d2, d -> d.setIntended("witness")).hasError(), "its disk was lost");
+    assertFalse(join(d2, d -> d.setIntendedRole("witness")).hasError(), "its disk was lost");
   }
 
   @Test
   void updatesTheRoleOfAPeerReconfiguredBeforeItsFirstStart() {
     network.startNode(D, "");
-    assertFalse(join(D, d -> d.setIntended("witness")).hasError());
-    assertFalse(join(D, d -> d.setIntended("learner")).hasError());
+    assertFalse(join(D, d -> d.setIntendedRole("witness")).hasError());
+    assertFalse(join(D, d -> d.setIntendedRole("learner")).hasError());
     assertEquals("learner", entry("d").intendedRole());
     raft.members(List.of(A, B, C), List.of(D));
-    registration.onHello(FakeNetwork.identity(D).toBuilder().setIntended("witness").build());
+    registration.onHello(FakeNetwork.identity(D).toBuilder().setIntendedRole("witness").build());
     assertEquals("witness", entry("d").intendedRole());
   }
 
@@ -492,7 +493,7 @@ class MembershipTest {
   void rejectsAWitnessIfThePrimaryIsAppointed() {
     hasPrimary = true;
     assertTrue(
-        rejectionMessage(join(D, peer -> peer.setIntended("witness")))
+        rejectionMessage(join(D, peer -> peer.setIntendedRole("witness")))
             .contains("auto-failover on"));
   }
 
@@ -500,7 +501,7 @@ class MembershipTest {
   void aReplicaOfAPrimaryNeverVotes() {
     hasPrimary = true;
     network.startNode(D, "group");
-    join(D, d -> d.setIntended("voter"));
+    join(D, d -> d.setIntendedRole("voter"));
     raft.caughtUp("d");
     reconciler.tick();
     reconciler.tick();
@@ -513,7 +514,7 @@ class MembershipTest {
     raft.members(List.of(A, B, C), List.of(D)).unresponsive("d");
     registry.with(D, "learner");
     network.startNode(d2, "");
-    join(d2, d -> d.setIntended("learner"));
+    join(d2, d -> d.setIntendedRole("learner"));
     network.startNode(d2, "group");
     reconciler.tick();
     assertEquals(List.of("a b c | d/d2"), raft.changes);

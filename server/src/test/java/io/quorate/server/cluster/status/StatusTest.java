@@ -7,16 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.v1.Acknowledgement;
-import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.LinkStatus;
+import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PeerConnectionStatus;
+import io.quorate.proto.v1.PeerContact;
 import io.quorate.proto.v1.ReplicaStatus;
-import io.quorate.proto.v1.Setback;
+import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeReplicator;
@@ -157,10 +157,8 @@ class StatusTest {
     nodes.put(
         "a",
         get("a").toBuilder()
-            .addAcknowledgements(
-                Acknowledgement.newBuilder().setPeerId("b").setSilentMs(silentMsOfB))
-            .addAcknowledgements(
-                Acknowledgement.newBuilder().setPeerId("c").setSilentMs(silentMsOfC))
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("b").setSilentMs(silentMsOfB))
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("c").setSilentMs(silentMsOfC))
             .build());
   }
 
@@ -182,7 +180,7 @@ class StatusTest {
     nodes.put(
         "a",
         Objects.requireNonNull(nodes.get("a")).toBuilder()
-            .setAtRisk(AtRisk.newBuilder().setOperations(7).setBytes(900))
+            .setAtRisk(UnreplicatedWrites.newBuilder().setOperations(7).setBytes(900))
             .build());
     assertEquals(7, status().getAtRisk().getOperations());
     assertTrue(
@@ -312,16 +310,16 @@ class StatusTest {
   @Test
   void ordersSuccessorsByElectionPriority() {
     assertEquals(List.of("c", "b"), status().getSuccessorsList(), "as an election would decide");
-    nodes.put("c", get("c").toBuilder().setSuccession(2).build());
-    nodes.put("b", get("b").toBuilder().setSuccession(1).build());
+    nodes.put("c", get("c").toBuilder().setPriority(2).build());
+    nodes.put("b", get("b").toBuilder().setPriority(1).build());
     assertEquals(List.of("b", "c"), status().getSuccessorsList());
     nodes.remove("c");
     assertEquals(List.of(), status().getSuccessorsList(), "b alone is not a majority");
   }
 
   private void setRoundTrip(String from, String to, long microseconds) {
-    var link = LinkStatus.newBuilder().setPeerId(to).setRoundTripUs(microseconds);
-    nodes.put(from, get(from).toBuilder().addLinks(link).build());
+    var link = PeerConnectionStatus.newBuilder().setPeerId(to).setRoundTripUs(microseconds);
+    nodes.put(from, get(from).toBuilder().addPeerConnections(link).build());
   }
 
   @Test
@@ -445,8 +443,8 @@ class StatusTest {
     nodes.put(
         "a",
         get("a").toBuilder()
-            .addSetbacks(Setback.newBuilder().setPeerId("b").setReason("b is behind"))
-            .addSetbacks(Setback.newBuilder().setPeerId("c").setReason("c waits"))
+            .addMemberIssues(MemberIssue.newBuilder().setPeerId("b").setReason("b is behind"))
+            .addMemberIssues(MemberIssue.newBuilder().setPeerId("c").setReason("c waits"))
             .build());
     nodes.put("c", get("c").toBuilder().setReason("its disk is full").build());
     assertEquals(

@@ -2,8 +2,8 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
@@ -428,8 +428,8 @@ final class SimulatedCluster implements AutoCloseable {
     return history == null ? firstPrimary : history.founding().primary();
   }
 
-  private CompletableFuture<TakeOverReply> sendRequest(
-      Node from, String address, TakeOverRequest request) {
+  private CompletableFuture<PromotionStepReply> sendRequest(
+      Node from, String address, PromotionStepRequest request) {
     SimulatedCoordinator coordinator =
         coordinators.stream().filter(SimulatedCoordinator::isCurrentThread).findAny().orElse(null);
     if (coordinator != null) {
@@ -444,7 +444,7 @@ final class SimulatedCluster implements AutoCloseable {
     if (!to.up || acceptor == null || !isConnected(from, to) || (to != from && oneChanceIn(40))) {
       return CompletableFuture.failedFuture(RequestException.unavailable("no response"));
     }
-    TakeOverReply reply = acceptor.handle(request);
+    PromotionStepReply reply = acceptor.handle(request);
     to.reportPromise();
     if (request.hasSeal() && !reply.hasError()) {
       logEvent(to + " is sealed by " + from + " for epoch " + reply.getPromised().getEpoch());

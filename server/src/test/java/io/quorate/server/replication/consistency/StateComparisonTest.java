@@ -212,7 +212,9 @@ class StateComparisonTest {
   }
 
   private static String text(Difference difference) {
-    return difference.getKey().toStringUtf8() + " " + String.join(", ", difference.getWrongList());
+    return difference.getKey().toStringUtf8()
+        + " "
+        + String.join(", ", difference.getDivergentList());
   }
 
   @Test
@@ -221,8 +223,8 @@ class StateComparisonTest {
     applyTo("b", put("key-00005", "wrong"));
     ScrubReport report = compare();
     assertEquals("differ", report.getResult());
-    assertEquals("a | b", report.getDifferences(0).getParties());
-    assertEquals(0, report.getDifferences(0).getWrongCount());
+    assertEquals("a | b", report.getDifferences(0).getGroups());
+    assertEquals(0, report.getDifferences(0).getDivergentCount());
     assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
     assertTrue(dispute.contains("a | b (key key-00005)"), dispute);
   }
@@ -237,8 +239,8 @@ class StateComparisonTest {
     applyTo("b", put("key-00005", "wrong"));
     applyTo("c", put("key-00006", "wrong"));
     ScrubReport report = compare();
-    assertEquals(List.of("b"), report.getDifferences(0).getWrongList());
-    assertEquals(List.of("c"), report.getDifferences(1).getWrongList());
+    assertEquals(List.of("b"), report.getDifferences(0).getDivergentList());
+    assertEquals(List.of("c"), report.getDifferences(1).getDivergentList());
     assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
     assertTrue(dispute.contains("the data of b, c is wrong"), dispute);
   }

@@ -27,7 +27,7 @@ class MinMatchIndexTest {
             .sorted()
             .toList());
     assertEquals(
-        7, transport.notifications.getLast().notification().getCommonLog().getMatchIndex());
+        7, transport.notifications.getLast().notification().getMinMatchIndex().getMatchIndex());
   }
 
   @Test

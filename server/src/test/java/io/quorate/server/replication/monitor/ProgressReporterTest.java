@@ -109,7 +109,7 @@ class ProgressReporterTest {
     assertEquals(8, transport.notifications.size());
     assertTrue(
         transport.notifications.stream()
-            .allMatch(message -> message.notification().hasProgressWanted()));
+            .allMatch(message -> message.notification().hasProgressRequest()));
   }
 
   private int reportsDuring(int ticks) {

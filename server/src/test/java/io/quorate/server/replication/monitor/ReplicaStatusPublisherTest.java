@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.internal.v1.CopiesWord;
+import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.Progress;
-import io.quorate.proto.v1.AtRisk;
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class ReplicaStatusPublisherTest {
           CLASSIFIER,
           lagMonitor,
           transport,
-          CopiesWord::getDefaultInstance,
+          ConsistencyVerdict::getDefaultInstance,
           _ -> false,
           nanos::get);
   private final ReplicaStatusPublisher atReplica =
@@ -42,7 +42,7 @@ class ReplicaStatusPublisherTest {
           CLASSIFIER,
           newLagMonitor(follower),
           new FakePeerTransport(),
-          CopiesWord::getDefaultInstance,
+          ConsistencyVerdict::getDefaultInstance,
           _ -> false,
           nanos::get);
 
@@ -115,7 +115,7 @@ class ReplicaStatusPublisherTest {
     applied(40);
     leader.matchIndexes.put("b", 40L);
     sinceNextCommit = Optional.of(Duration.ofSeconds(3));
-    AtRisk risk = atLeader.atRisk().orElseThrow();
+    UnreplicatedWrites risk = atLeader.atRisk().orElseThrow();
     assertEquals(960, risk.getOperations());
     assertEquals(600, risk.getBytes());
     assertEquals(3000, risk.getAgeMs());

@@ -3,7 +3,7 @@ package io.quorate.server.replication.promotion;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.command.ReplicaSet;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.EpochHistory.Ancestor;
@@ -16,7 +16,7 @@ class DivergenceCheckTest {
   private static final Ancestor FIRST = new Ancestor("first", 1, 3, 100, false);
 
   /** Returns the reply of a member whose log contains entries of its current epoch. */
-  private static TakeOverReply member(int epoch, boolean forced, Ancestor... ancestors) {
+  private static PromotionStepReply member(int epoch, boolean forced, Ancestor... ancestors) {
     var initialSet = new ReplicaSet("a", Set.of("a"), 1, "semi-sync", 1, forced, epoch);
     var group =
         new GroupSpec(
@@ -24,7 +24,7 @@ class DivergenceCheckTest {
             epoch,
             List.of(),
             new EpochHistory("e" + epoch, List.of(ancestors), initialSet, List.of()));
-    return TakeOverReply.newBuilder()
+    return PromotionStepReply.newBuilder()
         .setGroup(group.toProto())
         .setLastTerm(group.termBefore() + 1)
         .setLastIndex(200)

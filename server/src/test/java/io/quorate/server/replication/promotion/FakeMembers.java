@@ -3,8 +3,8 @@ package io.quorate.server.replication.promotion;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.TakeOverReply;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
@@ -43,7 +43,7 @@ final class FakeMembers implements AutoCloseable {
    * Decides whether the response to a remote request is dropped after the member has handled the
    * request.
    */
-  volatile Predicate<TakeOverRequest> dropsResponse = _ -> false;
+  volatile Predicate<PromotionStepRequest> dropsResponse = _ -> false;
 
   FakeMembers(Path dataDir, int count, String mode) {
     for (int i = 1; i <= count; i++) {
@@ -69,18 +69,18 @@ final class FakeMembers implements AutoCloseable {
     return all.stream().anyMatch(member -> member.up && member.sealed);
   }
 
-  private CompletableFuture<TakeOverReply> send(
-      String address, TakeOverRequest request, Duration timeout) {
+  private CompletableFuture<PromotionStepReply> send(
+      String address, PromotionStepRequest request, Duration timeout) {
     Member recipient =
         all.stream().filter(member -> member.address.grpc().equals(address)).findAny().get();
     if (recipient.frozen && timeout.compareTo(PromotionRpc.BUSY_TIMEOUT) > 0) {
-      return new CompletableFuture<TakeOverReply>()
+      return new CompletableFuture<PromotionStepReply>()
           .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
     if (!recipient.up || recipient.frozen || recipient.isSlowerThan(timeout)) {
       return CompletableFuture.failedFuture(RequestException.unavailable("no response"));
     }
-    TakeOverReply reply = recipient.acceptor.handle(request);
+    PromotionStepReply reply = recipient.acceptor.handle(request);
     if (request.hasSeal()) {
       afterSeal.run();
     }
@@ -107,7 +107,7 @@ final class FakeMembers implements AutoCloseable {
      */
     volatile boolean frozen;
 
-    volatile Predicate<TakeOverRequest> freezesAfter = _ -> false;
+    volatile Predicate<PromotionStepRequest> freezesAfter = _ -> false;
 
     /** The simulated latency of the member's next response. */
     volatile Duration latency = Duration.ZERO;

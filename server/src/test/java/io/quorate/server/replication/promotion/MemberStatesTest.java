@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.ReplicaSet;
-import io.quorate.proto.internal.v1.TakeOverReply;
+import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import java.util.Arrays;
@@ -25,8 +25,8 @@ class MemberStatesTest {
     return ReplicaSet.ofVoters("b", Set.of(members), false, 1);
   }
 
-  private static TakeOverReply reply(String id, long end, ReplicaSet... known) {
-    return TakeOverReply.newBuilder()
+  private static PromotionStepReply reply(String id, long end, ReplicaSet... known) {
+    return PromotionStepReply.newBuilder()
         .setNodeId(id)
         .setLastTerm(1)
         .setLastIndex(end)
@@ -35,9 +35,9 @@ class MemberStatesTest {
         .build();
   }
 
-  private static MemberStates states(TakeOverReply... replies) {
-    Map<String, TakeOverReply> byId = new TreeMap<>();
-    for (TakeOverReply reply : replies) {
+  private static MemberStates states(PromotionStepReply... replies) {
+    Map<String, PromotionStepReply> byId = new TreeMap<>();
+    for (PromotionStepReply reply : replies) {
       byId.put(reply.getNodeId(), reply);
     }
     return new MemberStates(new GroupSpec("group", 1, List.of(), null), byId);
@@ -54,7 +54,8 @@ class MemberStatesTest {
 
   @Test
   void prefersAWritableMemberIfTheTargetIsMissing() {
-    TakeOverReply full = reply("b", 7, ALL).toBuilder().setUnfit("its disk is full").build();
+    PromotionStepReply full =
+        reply("b", 7, ALL).toBuilder().setIneligibleReason("its disk is full").build();
     assertEquals("c", states(full, reply("c", 7, ALL)).firstPrimary("d"));
   }
 
@@ -81,7 +82,8 @@ class MemberStatesTest {
 
   @Test
   void aDamagedLogCountsOnlyIfAnotherLogReachesItsFloor() {
-    TakeOverReply damaged = reply("b", 5, ALL).toBuilder().setFloorTerm(1).setFloorIndex(9).build();
+    PromotionStepReply damaged =
+        reply("b", 5, ALL).toBuilder().setFloorTerm(1).setFloorIndex(9).build();
 
     assertFalse(states(damaged, reply("c", 7, ALL)).loss().isNone());
     assertTrue(states(damaged, reply("c", 9, ALL)).loss().isNone());

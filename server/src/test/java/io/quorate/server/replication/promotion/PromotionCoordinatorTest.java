@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -75,7 +75,7 @@ class PromotionCoordinatorTest {
   @Timeout(value = 15, threadMode = SEPARATE_THREAD)
   void writesResumeSoonWhenTheTargetFreezesAfterItHasBegunItsEpoch() {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
-      members.get(2).freezesAfter = TakeOverRequest::hasEnter;
+      members.get(2).freezesAfter = PromotionStepRequest::hasEnter;
       assertAbandonedAsUnresponsive(members);
     }
   }
@@ -146,7 +146,7 @@ class PromotionCoordinatorTest {
   }
 
   private static boolean isModeRecorded(FakeMembers members) {
-    return members.get(1).group.toProto().getLineage().getModeRecorded();
+    return members.get(1).group.toProto().getHistory().getModeRecorded();
   }
 
   private static void assertAbandonedAsUnresponsive(FakeMembers members) {

@@ -3,8 +3,8 @@ package io.quorate.server.replication.rollback;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.quorate.proto.v1.LostRecord;
 import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.RolledBackRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,8 @@ class RollbackStoreTest {
   /** Older versions, which did not support documents, wrote rollbacks in this format. */
   @Test
   void readsARollbackThatContainsOnlyKeys(@TempDir Path directory) throws IOException {
-    var lost = LostRecord.newBuilder().setKey(ByteString.copyFromUtf8("k")).setLeaseId(7).build();
+    var lost =
+        RolledBackRecord.newBuilder().setKey(ByteString.copyFromUtf8("k")).setLeaseId(7).build();
     Files.writeString(
         directory.resolve("epoch-1-a.txt"), "name: \"epoch-1-a\" node: \"n1\" keys: 1");
     try (var keys = Files.newOutputStream(directory.resolve("epoch-1-a.keys"))) {

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.quorate.command.LeaseOperation;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.LeaseGet;
 import io.quorate.proto.v1.LeaseList;
@@ -19,7 +19,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.Token;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.raft.LeaderChangeNotifier;
@@ -119,7 +119,7 @@ class ReadServiceTest {
     assertFalse(reply.isDone());
     replica.put(5, 11, "k", "newer");
     assertEquals("newer", value(reply));
-    Evidence header = reply.join().getEvidence();
+    ResponseHeader header = reply.join().getHeader();
     assertEquals("n1", header.getNode());
     assertEquals("leader", header.getRole());
     assertEquals("read_index", header.getMethod());
@@ -145,8 +145,8 @@ class ReadServiceTest {
     assertFalse(reply.isDone());
     replica.put(5, 11, "k", "newer");
     assertEquals("newer", value(reply));
-    assertEquals("follower", reply.join().getEvidence().getRole());
-    assertEquals(0, reply.join().getEvidence().getStalenessMs());
+    assertEquals("follower", reply.join().getHeader().getRole());
+    assertEquals(0, reply.join().getHeader().getStalenessMs());
   }
 
   @Test
@@ -237,7 +237,7 @@ class ReadServiceTest {
     confirmOnce();
     int asked = transport.requests.size();
     nanos.addAndGet(50 * MS);
-    Evidence header = get(at(Consistency.LEASE)).join().getEvidence();
+    ResponseHeader header = get(at(Consistency.LEASE)).join().getHeader();
     assertEquals("lease", header.getMethod());
     assertEquals(50, header.getStalenessMs());
     assertEquals(asked, transport.requests.size());
@@ -249,7 +249,7 @@ class ReadServiceTest {
     nanos.addAndGet(100 * MS);
     // Advance to 180 ms after the round was sent, exactly 0.9 times the election timeout.
     advanceClockDuringFirstRead(80 * MS);
-    Evidence header = get(at(Consistency.LEASE)).join().getEvidence();
+    ResponseHeader header = get(at(Consistency.LEASE)).join().getHeader();
     assertEquals("read_index", header.getMethod());
     assertEquals(0, header.getStalenessMs());
   }
@@ -259,7 +259,7 @@ class ReadServiceTest {
     confirmOnce();
     nanos.addAndGet(100 * MS);
     advanceClockDuringFirstRead(80 * MS - 1);
-    assertEquals("lease", get(at(Consistency.LEASE)).join().getEvidence().getMethod());
+    assertEquals("lease", get(at(Consistency.LEASE)).join().getHeader().getMethod());
   }
 
   @Test
@@ -270,7 +270,7 @@ class ReadServiceTest {
     await().until(() -> transport.requests.getLast().frame().hasReadIndexRequest());
     assertFalse(reply.isDone());
     transport.requests.getLast().respondWithReadIndex(6, 10, 0);
-    assertEquals("read_index", reply.join().getEvidence().getMethod());
+    assertEquals("read_index", reply.join().getHeader().getMethod());
   }
 
   @Test
@@ -290,8 +290,8 @@ class ReadServiceTest {
     assertEquals(Consistency.LEASE, asked.frame().getReadIndexRequest().getConsistency());
     nanos.addAndGet(4 * MS);
     asked.respondWithReadIndex(5, 10, 60);
-    assertEquals(64, reply.join().getEvidence().getStalenessMs());
-    assertEquals("lease", reply.join().getEvidence().getMethod());
+    assertEquals(64, reply.join().getHeader().getStalenessMs());
+    assertEquals("lease", reply.join().getHeader().getMethod());
   }
 
   // ---- BOUNDED ----
@@ -307,7 +307,7 @@ class ReadServiceTest {
     FakePeerTransport.SentRequest asked = transport.await(0);
     nanos.addAndGet(20 * MS);
     asked.respondWithReadIndex(5, 10, 30);
-    Evidence header = reply.join().getEvidence();
+    ResponseHeader header = reply.join().getHeader();
     assertEquals(50, header.getStalenessMs());
     assertEquals("bounded", header.getMethod());
     assertEquals(10, header.getReadIndex());
@@ -322,7 +322,7 @@ class ReadServiceTest {
     assertEquals(Consistency.LINEARIZABLE, fresh.frame().getReadIndexRequest().getConsistency());
     nanos.addAndGet(7 * MS);
     fresh.respondWithReadIndex(5, 10, 0);
-    assertEquals(0, reply.join().getEvidence().getStalenessMs(), "the retry is linearizable");
+    assertEquals(0, reply.join().getHeader().getStalenessMs(), "the retry is linearizable");
   }
 
   @Test
@@ -334,7 +334,7 @@ class ReadServiceTest {
     nanos.addAndGet(11 * MS);
     fresh.respondWithReadIndex(5, 10, 4);
     assertEquals("v", value(reply));
-    assertEquals(0, reply.join().getEvidence().getStalenessMs());
+    assertEquals(0, reply.join().getHeader().getStalenessMs());
   }
 
   @Test
@@ -347,7 +347,7 @@ class ReadServiceTest {
     replica.put(5, 11, "k", "late");
     transport.await(1).respondWithReadIndex(5, 11, 0);
     assertEquals("late", value(reply));
-    assertEquals(0, reply.join().getEvidence().getStalenessMs());
+    assertEquals(0, reply.join().getHeader().getStalenessMs());
   }
 
   @Test
@@ -357,7 +357,7 @@ class ReadServiceTest {
     transport.await(0).respondWithReadIndex(5, 10, 10);
     first.join();
     nanos.addAndGet(90 * MS);
-    assertEquals(100, get(bounded(100)).join().getEvidence().getStalenessMs());
+    assertEquals(100, get(bounded(100)).join().getHeader().getStalenessMs());
     assertEquals(1, transport.requests.size());
     nanos.addAndGet(1);
     assertFalse(get(bounded(100)).isDone());
@@ -382,17 +382,17 @@ class ReadServiceTest {
   void aBoundedReadOnTheLeaderUsesItsLastRound() {
     confirmOnce();
     nanos.addAndGet(30 * MS);
-    assertEquals(30, get(bounded(100)).join().getEvidence().getStalenessMs());
+    assertEquals(30, get(bounded(100)).join().getHeader().getStalenessMs());
     assertEquals(
         0,
-        get(bounded(29)).join().getEvidence().getStalenessMs(),
+        get(bounded(29)).join().getHeader().getStalenessMs(),
         "a tighter bound triggers a new round");
   }
 
   // ---- AT_LEAST and SESSION ----
 
-  private static Token token(long epoch, long term, long index) {
-    return Token.newBuilder()
+  private static ConsistencyToken token(long epoch, long term, long index) {
+    return ConsistencyToken.newBuilder()
         .setGroup(GroupIdCodec.bytes(FakeGroup.GROUP))
         .setEpoch(epoch)
         .setTerm(term)
@@ -400,7 +400,7 @@ class ReadServiceTest {
         .build();
   }
 
-  private CompletableFuture<ReadReply> atLeast(Token token) {
+  private CompletableFuture<ReadReply> atLeast(ConsistencyToken token) {
     return get(at(Consistency.AT_LEAST).setToken(token));
   }
 
@@ -410,9 +410,9 @@ class ReadServiceTest {
     assertEquals(1, replica.waiting());
     replica.put(5, 11, "k", "mine");
     assertEquals("mine", value(reply));
-    assertEquals("token", reply.join().getEvidence().getMethod());
-    assertEquals(11, reply.join().getEvidence().getReadIndex());
-    assertEquals(-1, reply.join().getEvidence().getStalenessMs());
+    assertEquals("token", reply.join().getHeader().getMethod());
+    assertEquals(11, reply.join().getHeader().getReadIndex());
+    assertEquals(-1, reply.join().getHeader().getStalenessMs());
   }
 
   @Test
@@ -459,7 +459,7 @@ class ReadServiceTest {
 
   @Test
   void rejectsATokenFromAnotherCluster() {
-    Token foreign =
+    ConsistencyToken foreign =
         token(1, 5, 10).toBuilder()
             .setGroup(GroupIdCodec.bytes("00000000-0000-0000-0000-000000000001"))
             .build();
@@ -473,7 +473,7 @@ class ReadServiceTest {
 
   @Test
   void aSessionReadsLocallyAtFirstAndThenAtItsToken() {
-    assertEquals("local", get(at(Consistency.SESSION)).join().getEvidence().getMethod());
+    assertEquals("local", get(at(Consistency.SESSION)).join().getHeader().getMethod());
     var reply = get(at(Consistency.SESSION).setToken(token(1, 5, 11)));
     assertFalse(reply.isDone());
     replica.put(5, 11, "k", "mine");
@@ -500,7 +500,7 @@ class ReadServiceTest {
     transport.await(0).respondWithTerm(5);
     assertEquals("v", value(replies.getFirst()));
     assertFalse(replies.getLast().join().getGet().getFound());
-    assertEquals(replies.getFirst().join().getEvidence(), replies.getLast().join().getEvidence());
+    assertEquals(replies.getFirst().join().getHeader(), replies.getLast().join().getHeader());
     assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(replies.get(1)).getCode());
     assertEquals(1, views.get());
     assertEquals(
@@ -522,7 +522,7 @@ class ReadServiceTest {
     nanos.addAndGet(100 * MS);
     advanceClockDuringFirstRead(80 * MS);
     for (var reply : getAll(Consistency.LEASE, "k", "k")) {
-      assertEquals("read_index", reply.join().getEvidence().getMethod());
+      assertEquals("read_index", reply.join().getHeader().getMethod());
     }
   }
 
@@ -586,7 +586,7 @@ class ReadServiceTest {
     group.become(new Leadership(Role.CANDIDATE, 6, "", false));
     var reply = get(at(Consistency.EVENTUAL));
     assertTrue(reply.isDone());
-    Evidence header = reply.join().getEvidence();
+    ResponseHeader header = reply.join().getHeader();
     assertEquals("local", header.getMethod());
     assertEquals("candidate", header.getRole());
     assertEquals(-1, header.getStalenessMs());
@@ -599,9 +599,9 @@ class ReadServiceTest {
     confirmOnce();
     get(at(Consistency.LINEARIZABLE)).join();
     nanos.addAndGet(12 * MS);
-    assertEquals(12, get(at(Consistency.EVENTUAL)).join().getEvidence().getStalenessMs());
+    assertEquals(12, get(at(Consistency.EVENTUAL)).join().getHeader().getStalenessMs());
     replica.generation = 2;
-    assertEquals(-1, get(at(Consistency.EVENTUAL)).join().getEvidence().getStalenessMs());
+    assertEquals(-1, get(at(Consistency.EVENTUAL)).join().getHeader().getStalenessMs());
   }
 
   // ---- query types ----

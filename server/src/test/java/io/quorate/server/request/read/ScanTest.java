@@ -112,7 +112,7 @@ class ScanTest {
     replica.put(1, 11, "k4", "changed");
     ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
     assertEquals(List.of("v4", "v5"), values(second.getScan().getKvsList()));
-    assertEquals(first.getEvidence(), second.getEvidence());
+    assertEquals(first.getHeader(), second.getHeader());
     assertTrue(second.getScan().getNextPage().isEmpty());
     assertEquals(second, read(scan).join(), "the last page can be retried");
     nanos.addAndGet(Duration.ofSeconds(5).toNanos());
@@ -191,7 +191,7 @@ class ScanTest {
     replica.put(1, 11, "k4", "changed");
     ReadReply second = read(scan.setPage(first.getScan().getNextPage())).join();
     assertEquals(List.of("changed", "v5"), values(second.getScan().getKvsList()));
-    assertEquals(11, second.getEvidence().getAppliedIndex());
+    assertEquals(11, second.getHeader().getAppliedIndex());
   }
 
   @Test
@@ -302,7 +302,7 @@ class ScanTest {
     replica.put(1, 11, "k3", "changed");
     ScanPage first = scan.next();
     assertEquals(List.of("k0", "k1"), keys(first.getKvsList()));
-    assertEquals("local", first.getEvidence().getMethod());
+    assertEquals("local", first.getHeader().getMethod());
     assertEquals(List.of("v2", "v3"), values(scan.next().getKvsList()));
     ScanPage last = scan.next();
     assertEquals(List.of("k4"), keys(last.getKvsList()));

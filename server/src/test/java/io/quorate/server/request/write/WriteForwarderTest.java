@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardResult;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -80,14 +80,14 @@ class WriteForwarderTest {
           ForwardResult.newBuilder()
               .setReply(WriteReply.newBuilder().setNode("did " + write.getSequence())));
     }
-    asked.response().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+    asked.response().complete(PeerFrame.newBuilder().setForwarded(reply).build());
   }
 
   private static void reject(FakePeerTransport.SentRequest asked, RequestException rejection) {
     var reply =
         ForwardReply.newBuilder()
             .addResults(ForwardResult.newBuilder().setError(rejection.error()));
-    asked.response().complete(LinkFrame.newBuilder().setForwarded(reply).build());
+    asked.response().complete(PeerFrame.newBuilder().setForwarded(reply).build());
   }
 
   @Test
@@ -225,7 +225,7 @@ class WriteForwarderTest {
   @Test
   void reportsAResponseWithoutAResultAsUnknown() {
     var reply = forward(7);
-    transport.await(0).response().complete(LinkFrame.getDefaultInstance());
+    transport.await(0).response().complete(PeerFrame.getDefaultInstance());
     assertEquals(Outcome.UNKNOWN, error(reply).getOutcome());
   }
 

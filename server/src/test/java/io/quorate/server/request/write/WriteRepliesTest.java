@@ -7,7 +7,7 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
 import io.quorate.proto.v1.Concern;
-import io.quorate.proto.v1.Token;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.GroupIdCodec;
 import java.util.List;
@@ -42,7 +42,7 @@ class WriteRepliesTest {
         WriteReply.newBuilder()
             .setResult(ResultCodec.encode(result))
             .setToken(
-                Token.newBuilder()
+                ConsistencyToken.newBuilder()
                     .setGroup(GroupIdCodec.bytes(GROUP))
                     .setEpoch(TermHistory.epochOf(term))
                     .setTerm(term)

@@ -70,8 +70,8 @@ class AnalyzerVersionsTest {
     for (var collection : BOTH) {
       assertEquals(List.of("zh"), ids(query(collection, "什么是分布式数据库")), collection);
       assertEquals(List.of("ja"), ids(query(collection, "管理するツールは何ですか")), collection);
-      assertEquals(List.of(), ids(query(collection, "什么是分布式数据库").setAllWords(true)));
-      assertEquals(List.of("zh"), ids(query(collection, "数据库").setAllWords(true)));
+      assertEquals(List.of(), ids(query(collection, "什么是分布式数据库").setMatchAllTerms(true)));
+      assertEquals(List.of("zh"), ids(query(collection, "数据库").setMatchAllTerms(true)));
     }
   }
 
@@ -175,7 +175,7 @@ class AnalyzerVersionsTest {
   }
 
   private static Collection options(String name) {
-    return Collection.newBuilder().setName(name).setDimension(2).addTexts("body").build();
+    return Collection.newBuilder().setName(name).setDimension(2).addTextFields("body").build();
   }
 
   private void create(int entryVersion, String name) {
@@ -237,7 +237,7 @@ class AnalyzerVersionsTest {
   }
 
   private String excerpt(SearchDocuments.Builder query) {
-    return hits(query).getFirst().getExcerpts(0).getPiecesList().stream()
+    return hits(query).getFirst().getHighlights(0).getFragmentsList().stream()
         .map(piece -> piece.getMatch() ? "[" + piece.getText() + "]" : piece.getText())
         .collect(Collectors.joining());
   }

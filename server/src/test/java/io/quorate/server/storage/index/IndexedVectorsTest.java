@@ -19,9 +19,9 @@ import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
 import io.quorate.engine.View;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.StoreOptions;
@@ -67,7 +67,10 @@ class IndexedVectorsTest {
   private Engine open(String name, int dimension) {
     var engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
     var options =
-        Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(Metric.EUCLIDEAN);
+        Collection.newBuilder()
+            .setName(NAME)
+            .setDimension(dimension)
+            .setMetric(DistanceMetric.EUCLIDEAN);
     apply(engine, new DocumentOperation.CreateCollection(options.build()));
     return engine;
   }

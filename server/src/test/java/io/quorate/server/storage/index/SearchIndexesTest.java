@@ -13,9 +13,9 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
-import io.quorate.proto.v1.Metric;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.request.read.EngineReplica;
@@ -55,7 +55,8 @@ class SearchIndexesTest {
   SearchIndexesTest(@TempDir Path directory) {
     this.directory = directory;
     this.engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-    var options = Collection.newBuilder().setName(NAME).setDimension(2).setMetric(Metric.EUCLIDEAN);
+    var options =
+        Collection.newBuilder().setName(NAME).setDimension(2).setMetric(DistanceMetric.EUCLIDEAN);
     apply(new DocumentOperation.CreateCollection(options.build()));
     var random = new Random(1);
     for (var from = 0; from < 2_000; from += 1_000) {

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.DeleteResult;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DocumentList;
-import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.LeaseResult;
@@ -13,6 +12,7 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -96,7 +96,7 @@ final class FakeKeys implements WriteApi, ReadApi {
     return CompletableFuture.completedFuture(
         ReadReply.newBuilder()
             .setGet(result)
-            .setEvidence(Evidence.newBuilder().setNode("n1"))
+            .setHeader(ResponseHeader.newBuilder().setNode("n1"))
             .build());
   }
 

@@ -58,7 +58,7 @@ final class FakeNode implements NodeHealth {
     return PromotionReply.newBuilder()
         .setFrom("n1")
         .setTo(request.getNode())
-        .setDone(!request.getPlan())
+        .setDone(!request.getDryRun())
         .build();
   }
 

@@ -2,7 +2,7 @@ package io.quorate.server.transport.peer;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.server.api.Deadline;
@@ -18,16 +18,16 @@ import org.awaitility.Awaitility;
 public final class FakePeerTransport implements PeerTransport {
   /** A recorded request, which the test can complete or fail. */
   public record SentRequest(
-      String peer, LinkFrame frame, Deadline deadline, CompletableFuture<LinkFrame> response) {
+      String peer, PeerFrame frame, Deadline deadline, CompletableFuture<PeerFrame> response) {
     public void respondWithTerm(long term) {
       response.complete(
-          LinkFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(term)).build());
+          PeerFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(term)).build());
     }
 
     public void respondWithReadIndex(long term, long index, long ageMs) {
       var reply =
           ReadIndexReply.newBuilder().setTerm(term).setIndex(index).setConfirmedAgeMs(ageMs);
-      response.complete(LinkFrame.newBuilder().setReadIndex(reply).build());
+      response.complete(PeerFrame.newBuilder().setReadIndex(reply).build());
     }
 
     public void failConnection(boolean sent) {
@@ -37,14 +37,14 @@ public final class FakePeerTransport implements PeerTransport {
   }
 
   /** A recorded one-way notification. */
-  public record SentNotification(String peer, LinkFrame notification) {}
+  public record SentNotification(String peer, PeerFrame notification) {}
 
   public final List<SentNotification> notifications = new CopyOnWriteArrayList<>();
   public final List<SentRequest> requests = new CopyOnWriteArrayList<>();
   public volatile Consumer<SentRequest> onRequest = sentRequest -> {};
 
   @Override
-  public CompletableFuture<LinkFrame> request(String peer, LinkFrame request, Deadline deadline) {
+  public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
     var sentRequest = new SentRequest(peer, request, deadline, new CompletableFuture<>());
     requests.add(sentRequest);
     onRequest.accept(sentRequest);
@@ -52,7 +52,7 @@ public final class FakePeerTransport implements PeerTransport {
   }
 
   @Override
-  public void sendNotification(String peer, LinkFrame notification) {
+  public void sendNotification(String peer, PeerFrame notification) {
     notifications.add(new SentNotification(peer, notification));
   }
 

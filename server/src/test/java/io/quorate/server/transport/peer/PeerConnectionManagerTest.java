@@ -10,24 +10,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.quorate.proto.internal.v1.CommonLog;
-import io.quorate.proto.internal.v1.ElectionQuestion;
+import io.quorate.proto.internal.v1.FailureReportRequest;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.LinkFrame;
+import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.NodeStatusRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
-import io.quorate.proto.internal.v1.ProgressWanted;
+import io.quorate.proto.internal.v1.ProgressRequest;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermRequest;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
-import io.quorate.proto.v1.Token;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Causes;
@@ -61,12 +61,12 @@ import org.slf4j.helpers.NOPLogger;
 /** Tests the client and server sides of a peer connection over loopback. */
 @Timeout(60)
 class PeerConnectionManagerTest {
-  private static final LinkFrame TERM =
-      LinkFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
-  private static final LinkFrame READ_INDEX =
-      LinkFrame.newBuilder().setReadIndexRequest(ReadIndexRequest.getDefaultInstance()).build();
-  private static final LinkFrame WRITE =
-      LinkFrame.newBuilder()
+  private static final PeerFrame TERM =
+      PeerFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
+  private static final PeerFrame READ_INDEX =
+      PeerFrame.newBuilder().setReadIndexRequest(ReadIndexRequest.getDefaultInstance()).build();
+  private static final PeerFrame WRITE =
+      PeerFrame.newBuilder()
           .setForward(ForwardRequest.newBuilder().addWrites(WriteRequest.getDefaultInstance()))
           .build();
 
@@ -96,7 +96,7 @@ class PeerConnectionManagerTest {
             Set.of("a", peer), Set.of(), Set.of(), List.of(FakeGroup.peer(peer, address)));
   }
 
-  private CompletableFuture<LinkFrame> send(LinkFrame request) {
+  private CompletableFuture<PeerFrame> send(PeerFrame request) {
     return connections.request("b", request, Deadline.after(Duration.ofSeconds(20)));
   }
 
@@ -173,19 +173,23 @@ class PeerConnectionManagerTest {
   @Test
   void deliversStatusRequestsAndNotifications() {
     var request =
-        LinkFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
+        PeerFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
     assertEquals("status of b", send(request).join().getStatus().getId());
     connections.sendNotification(
-        "b", LinkFrame.newBuilder().setProgress(Progress.newBuilder().setAppliedIndex(4)).build());
+        "b", PeerFrame.newBuilder().setProgress(Progress.newBuilder().setAppliedIndex(4)).build());
     connections.sendNotification(
         "b",
-        LinkFrame.newBuilder()
+        PeerFrame.newBuilder()
             .setLeadershipIntent(LeadershipIntent.newBuilder().setTerm(7))
             .build());
     connections.sendNotification(
-        "b", LinkFrame.newBuilder().setProgressWanted(ProgressWanted.getDefaultInstance()).build());
+        "b",
+        PeerFrame.newBuilder().setProgressRequest(ProgressRequest.getDefaultInstance()).build());
     connections.sendNotification(
-        "b", LinkFrame.newBuilder().setCommonLog(CommonLog.newBuilder().setMatchIndex(-1)).build());
+        "b",
+        PeerFrame.newBuilder()
+            .setMinMatchIndex(MinMatchIndex.newBuilder().setMatchIndex(-1))
+            .build());
     await().until(() -> server.intents.size() == 1 && server.progressWanted.get() == 1);
     assertEquals(4, server.progress.getFirst().getAppliedIndex());
     await().until(() -> server.minMatchIndexes.equals(List.of(-1L)));
@@ -196,22 +200,23 @@ class PeerConnectionManagerTest {
   @Test
   void deliversElectionQueriesAndFormerLeaderReports() {
     var request =
-        LinkFrame.newBuilder()
-            .setElectionQuestion(ElectionQuestion.newBuilder().setFormer("z").setTerm(7))
+        PeerFrame.newBuilder()
+            .setFailureReportRequest(FailureReportRequest.newBuilder().setFormer("z").setTerm(7))
             .build();
-    var response = send(request).join().getElectionAnswer();
+    var response = send(request).join().getFailureReport();
     assertTrue(response.getVoted());
-    assertEquals("a", response.getSight(), "the handler receives the peer ID from the handshake");
+    assertEquals(
+        "a", response.getProbeResult(), "the handler receives the peer ID from the handshake");
     var report =
-        LinkFrame.newBuilder().setFormerLeader(FormerLeader.newBuilder().setTerm(6)).build();
-    assertTrue(send(report).join().hasElectionAnswer());
+        PeerFrame.newBuilder().setFormerLeader(FormerLeader.newBuilder().setTerm(6)).build();
+    assertTrue(send(report).join().hasFailureReport());
     assertEquals(6, server.formerLeaders.getFirst().getTerm());
   }
 
   @Test
   void returnsForwardedResultsInRequestOrder() {
     var two =
-        LinkFrame.newBuilder()
+        PeerFrame.newBuilder()
             .setForward(
                 ForwardRequest.newBuilder()
                     .addWrites(WriteRequest.newBuilder().setSequence(1))
@@ -238,7 +243,7 @@ class PeerConnectionManagerTest {
         .getFirst()
         .complete(
             WriteReply.newBuilder()
-                .setToken(Token.newBuilder().setIndex(12))
+                .setToken(ConsistencyToken.newBuilder().setIndex(12))
                 .setResult(
                     OperationResult.newBuilder()
                         .setPut(PutResult.newBuilder().setPrevious(previous)))
@@ -253,7 +258,7 @@ class PeerConnectionManagerTest {
   @Test
   void requestsMadeDuringTheHandshakeAreSentOnce() throws InterruptedException {
     int perThread = 2_000;
-    List<CompletableFuture<LinkFrame>> responses = Collections.synchronizedList(new ArrayList<>());
+    List<CompletableFuture<PeerFrame>> responses = Collections.synchronizedList(new ArrayList<>());
     List<Thread> senders = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       senders.add(
@@ -387,7 +392,7 @@ class PeerConnectionManagerTest {
 
   @Test
   void limitsInFlightRequests() {
-    List<CompletableFuture<LinkFrame>> responses = new ArrayList<>();
+    List<CompletableFuture<PeerFrame>> responses = new ArrayList<>();
     for (int i = 0; i < PeerConnection.MAX_PENDING_REQUESTS; i++) {
       responses.add(send(READ_INDEX));
     }

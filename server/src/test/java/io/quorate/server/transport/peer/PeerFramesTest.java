@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CommonLog;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.LinkHello;
+import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -29,13 +29,13 @@ class PeerFramesTest {
   private final TestPeerServer server =
       new TestPeerServer(new FakeGroup("b", "a", "b").becomeLeader(7));
   private final ManagedChannel channel = Dialer.plaintext().dial(server.address());
-  private final List<LinkFrame> responses = new CopyOnWriteArrayList<>();
-  private final StreamObserver<LinkFrame> stream =
+  private final List<PeerFrame> responses = new CopyOnWriteArrayList<>();
+  private final StreamObserver<PeerFrame> stream =
       NodeGrpc.newStub(channel)
           .link(
               new StreamObserver<>() {
                 @Override
-                public void onNext(LinkFrame frame) {
+                public void onNext(PeerFrame frame) {
                   responses.add(frame);
                 }
 
@@ -52,25 +52,25 @@ class PeerFramesTest {
     server.close();
   }
 
-  private LinkFrame exchange(LinkFrame frame) {
+  private PeerFrame exchange(PeerFrame frame) {
     int before = responses.size();
     stream.onNext(frame);
     await().until(() -> responses.size() > before);
     return responses.getLast();
   }
 
-  private static LinkFrame.Builder hello() {
-    return LinkFrame.newBuilder()
-        .setHello(LinkHello.newBuilder().setGroupId(FakeGroup.GROUP).setFrom("a").setTo("b"));
+  private static PeerFrame.Builder hello() {
+    return PeerFrame.newBuilder()
+        .setHello(PeerHello.newBuilder().setGroupId(FakeGroup.GROUP).setFrom("a").setTo("b"));
   }
 
-  private static LinkFrame.Builder term(long id) {
-    return LinkFrame.newBuilder().setId(id).setTermRequest(TermRequest.getDefaultInstance());
+  private static PeerFrame.Builder term(long id) {
+    return PeerFrame.newBuilder().setId(id).setTermRequest(TermRequest.getDefaultInstance());
   }
 
   @Test
   void everyResponseCarriesTheGroupIdAndProtocolVersion() {
-    for (LinkFrame response :
+    for (PeerFrame response :
         List.of(exchange(OWN_GROUP.stamp(hello())), exchange(OWN_GROUP.stamp(term(1))))) {
       assertEquals(GroupIdCodec.bytes(FakeGroup.GROUP), response.getGroupId());
       assertEquals(1, response.getProtocol());
@@ -86,11 +86,12 @@ class PeerFramesTest {
   @Test
   void rejectsRequestsAndNotificationsForAnotherGroup() {
     exchange(OWN_GROUP.stamp(hello()));
-    LinkFrame rejected = exchange(OTHER_GROUP.stamp(term(3)));
+    PeerFrame rejected = exchange(OTHER_GROUP.stamp(term(3)));
     assertEquals(3, rejected.getId());
     assertEquals(ErrorCode.WRONG_CLUSTER, rejected.getError().getCode());
     assertEquals(Outcome.NOT_APPLIED, rejected.getError().getOutcome());
-    var notification = LinkFrame.newBuilder().setCommonLog(CommonLog.newBuilder().setMatchIndex(5));
+    var notification =
+        PeerFrame.newBuilder().setMinMatchIndex(MinMatchIndex.newBuilder().setMatchIndex(5));
     assertEquals(
         ErrorCode.WRONG_CLUSTER, exchange(OTHER_GROUP.stamp(notification)).getError().getCode());
     assertEquals(List.of(), server.minMatchIndexes);

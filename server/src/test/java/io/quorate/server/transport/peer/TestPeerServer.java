@@ -5,12 +5,12 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.CompareReply;
-import io.quorate.proto.internal.v1.ElectionAnswer;
+import io.quorate.proto.internal.v1.FailureReportReply;
 import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.proto.internal.v1.LinkFrame;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.v1.NodeStatus;
@@ -99,7 +99,10 @@ public final class TestPeerServer implements AutoCloseable {
                 },
                 (requester, query) ->
                     CompletableFuture.completedFuture(
-                        ElectionAnswer.newBuilder().setVoted(true).setSight(requester).build()),
+                        FailureReportReply.newBuilder()
+                            .setVoted(true)
+                            .setProbeResult(requester)
+                            .build()),
                 report -> {
                   formerLeaders.add(report);
                   return CompletableFuture.completedFuture(null);
@@ -113,8 +116,8 @@ public final class TestPeerServer implements AutoCloseable {
           .addService(
               new NodeGrpc.NodeImplBase() {
                 @Override
-                public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
-                  ((ServerCallStreamObserver<LinkFrame>) replies).setOnCancelHandler(() -> {});
+                public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+                  ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
                   return dispatcher.serve(replies);
                 }
               })

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.LinkFrame;
-import io.quorate.proto.internal.v1.LinkHello;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.Ticker;
@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 @Timeout(60)
 @Tag("integration")
 class UnresponsivePeerTest {
-  private static final LinkFrame TERM =
-      LinkFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
+  private static final PeerFrame TERM =
+      PeerFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
 
   private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
   private final Ticker ticker = new Ticker();
@@ -58,7 +58,7 @@ class UnresponsivePeerTest {
             .addService(
                 new NodeGrpc.NodeImplBase() {
                   @Override
-                  public StreamObserver<LinkFrame> link(StreamObserver<LinkFrame> replies) {
+                  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
                     streams.incrementAndGet();
                     return new HellosOnly(replies);
                   }
@@ -80,18 +80,18 @@ class UnresponsivePeerTest {
     server.shutdownNow();
   }
 
-  private final class HellosOnly implements StreamObserver<LinkFrame> {
-    private final StreamObserver<LinkFrame> replies;
+  private final class HellosOnly implements StreamObserver<PeerFrame> {
+    private final StreamObserver<PeerFrame> replies;
 
-    HellosOnly(StreamObserver<LinkFrame> replies) {
+    HellosOnly(StreamObserver<PeerFrame> replies) {
       this.replies = replies;
     }
 
     @Override
-    public void onNext(LinkFrame frame) {
+    public void onNext(PeerFrame frame) {
       if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= maxHelloReplies) {
         replies.onNext(
-            LinkFrame.newBuilder().setHello(LinkHello.newBuilder().setFrom("b")).build());
+            PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b")).build());
       }
     }
 

@@ -12,7 +12,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.internal.v1.TakeOverRequest;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -56,7 +56,8 @@ class NodeChannelsTest {
   private static Status.Code call(Channel channel) {
     var node = NodeGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
     return assertThrows(
-            StatusRuntimeException.class, () -> node.takeOver(TakeOverRequest.getDefaultInstance()))
+            StatusRuntimeException.class,
+            () -> node.takeOver(PromotionStepRequest.getDefaultInstance()))
         .getStatus()
         .getCode();
   }

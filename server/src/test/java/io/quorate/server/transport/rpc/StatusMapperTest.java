@@ -33,7 +33,7 @@ class StatusMapperTest {
             .setLeader("n2:7400")
             .setIndex(42)
             .addAcknowledgedBy("n1")
-            .setWanted(3)
+            .setRequiredMembers(3)
             .setRetryAfterMs(20)
             .setCurrentVersion(7)
             .setNode("n3")
