@@ -5,9 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Formats or checks our own Java files (not the generated ones): {@code Format check|apply ROOT}.
- */
+/** Formats or checks the Java sources, except generated ones: {@code Format check|apply ROOT}. */
 class Format {
   public static void main(String[] args) throws Exception {
     var apply = args[0].equals("apply");
@@ -17,10 +15,10 @@ class Format {
     var options = line.size();
     try (var modules = Files.newDirectoryStream(root)) {
       for (var module : modules) {
-        // build/ holds sources itself; of a module only src/ is ours, target/ is generated.
-        var folder = module.equals(root.resolve("build")) ? module : module.resolve("src");
-        if (!Files.isDirectory(folder)) continue;
-        try (var files = Files.walk(folder)) {
+        // build/ contains sources directly. In a module, format only src/; target/ is generated.
+        var directory = module.equals(root.resolve("build")) ? module : module.resolve("src");
+        if (!Files.isDirectory(directory)) continue;
+        try (var files = Files.walk(directory)) {
           files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(line::add);
         }
       }
@@ -30,7 +28,7 @@ class Format {
     var err = new PrintWriter(System.err, true);
     var code = new Main(out, err, System.in).format(line.toArray(String[]::new));
     if (code != 0 && !apply) {
-      err.println("Not formatted as above. To repair: mvn -N process-sources -Dformat.mode=apply");
+      err.println("To format the files above, run: mvn -N process-sources -Dformat.mode=apply");
     }
     System.exit(code);
   }

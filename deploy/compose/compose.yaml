@@ -1,8 +1,8 @@
-# Three nodes on one machine, for trying things; no protection against losing that machine.
+# A three-node cluster on one machine, for evaluation. It does not survive the loss of that machine.
 #   docker compose up --detach
 #   docker compose run --rm client status
 #   docker compose run --rm client kv put greeting hello
-#   docker compose kill n1        # any one of them; then put and get again
+#   docker compose kill n1        # kill any one node, then put and get again
 version: "3.8"
 
 x-node: &node
@@ -13,7 +13,7 @@ x-node: &node
   ulimits:
     nofile: 262144
   healthcheck:
-    # bash's own TCP: the image has no curl.
+    # Uses bash's /dev/tcp, because the image has no curl.
     test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7402 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200'"]
     interval: 5s
     timeout: 2s
@@ -42,7 +42,7 @@ services:
     volumes: ["./quorate.yaml:/etc/quorate/quorate.yaml:ro", "n3:/var/lib/quorate"]
     ports: ["127.0.0.1:7422:7402"]
 
-  # Inside the network, where the nodes' addresses mean something.
+  # The client runs inside the Compose network, where the nodes' addresses resolve.
   client:
     image: quorate
     profiles: ["client"]

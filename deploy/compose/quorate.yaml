@@ -1,4 +1,4 @@
-# What the three nodes of compose.yaml share; each gets its name and its address from its environment.
+# Shared configuration for the nodes in compose.yaml. Each node gets its name and address from environment variables.
 cluster: compose
 node.data_dir: /var/lib/quorate
 listen.host: 0.0.0.0
@@ -6,6 +6,6 @@ members:
   - n1=n1:7400
   - n2=n2:7400
   - n3=n3:7400
-insecure: true      # the network belongs to these containers
+insecure: true      # only these containers use the network
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
 # membership.allow_bootstrap: false

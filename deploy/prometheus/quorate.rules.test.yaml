@@ -4,7 +4,7 @@ evaluation_interval: 5s
 tests:
   - interval: 5s
     input_series:
-      # The leader n1 and the replica n2 itself; n3 was cut off.
+      # Both the leader n1 and the replica n2 report n2's lag. n3 is partitioned.
       - series: 'quorate_replication_lag_seconds{cluster="c", node="n1", peer="n2"}'
         values: '0 0.9 2 12 0'
       - series: 'quorate_replication_lag_seconds{cluster="c", node="n2", peer="n2"}'
@@ -26,7 +26,7 @@ tests:
           - exp_labels: {severity: warning, cluster: c, peer: n2}
             exp_annotations:
               summary: n2 is 2s behind
-              description: quorate replication replicas says how much it lacks and when it will have caught up.
+              description: Run quorate replication replicas to see the lag and the estimated time to catch up.
       - eval_time: 10s
         alertname: QuorateReplicaFarBehind
       - eval_time: 15s
@@ -35,7 +35,7 @@ tests:
           - exp_labels: {severity: critical, cluster: c, peer: n2}
             exp_annotations:
               summary: n2 is 12s behind
-              description: Beyond replication.max_lag clients read elsewhere.
+              description: Clients do not read from a replica whose lag exceeds replication.max_lag.
       - eval_time: 20s
         alertname: QuorateReplicaLagging
       - eval_time: 10s
@@ -44,19 +44,19 @@ tests:
           - exp_labels: {severity: critical, cluster: c, peer: n3}
             exp_annotations:
               summary: n3 is disconnected
-              description: It and the leader have not heard of each other for replication.replica_timeout.
+              description: The replica and the leader have had no contact for replication.replica_timeout.
       - eval_time: 15s
         alertname: QuorateNotWritable
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c}
             exp_annotations:
-              summary: c takes no writes
-              description: quorate status says why.
+              summary: c is not accepting writes
+              description: Run quorate status to see the reason.
       - eval_time: 20s
         alertname: QuorateNotWritable
   - interval: 1m
     input_series:
-      # n1 is a witness and knows no backup; n2 fails after 20 minutes.
+      # n1 is a witness and has no backup information. A backup fails on n2 after 20 minutes.
       - series: 'quorate_backup_age_seconds{cluster="c", node="n1"}'
         values: 'Inf+0x50'
       - series: 'quorate_backup_age_seconds{cluster="c", node="n2"}'

@@ -1,5 +1,5 @@
-# Alerts for Prometheus: name this file in rule_files of prometheus.yml.
-# The leader tells the lag of each replica, and each replica its own: one of them is enough.
+# Prometheus alert rules. Add this file to rule_files in prometheus.yml.
+# A replica's lag is reported by both the leader and the replica. Either report triggers an alert.
 groups:
   - name: quorate
     rules:
@@ -8,39 +8,39 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind"
-          description: "quorate replication replicas says how much it lacks and when it will have caught up."
+          description: "Run quorate replication replicas to see the lag and the estimated time to catch up."
       - alert: QuorateReplicaFarBehind
         expr: max by (cluster, peer) (quorate_replication_lag_seconds) > 10
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind"
-          description: "Beyond replication.max_lag clients read elsewhere."
+          description: "Clients do not read from a replica whose lag exceeds replication.max_lag."
       - alert: QuorateReplicaDisconnected
         expr: min by (cluster, peer) (quorate_replication_connected) == 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.peer }} is disconnected"
-          description: "It and the leader have not heard of each other for replication.replica_timeout."
+          description: "The replica and the leader have had no contact for replication.replica_timeout."
       - alert: QuorateDataDiffers
         expr: max by (cluster, node) (quorate_data_differs) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The data of {{ $labels.node }} differs from that of others"
-          description: "quorate status says since when and what to do: docs/equal-copies.md."
+          summary: "The data of {{ $labels.node }} differs from that of other nodes"
+          description: "Run quorate status to see when it diverged and how to repair it. See docs/equal-copies.md."
       - alert: QuorateWritesAtRisk
-        # -1 = for longer than the leader knows, as after its restart.
+        # -1 means that the duration is unknown, for example after the leader has restarted.
         expr: max by (cluster) (quorate_at_risk_seconds) > 10 or max by (cluster) (quorate_at_risk_seconds == -1)
         labels: {severity: warning}
         annotations:
-          summary: "Acknowledged writes are on one disk only"
-          description: "Bring a replica back: quorate replication replicas."
+          summary: "Acknowledged writes are stored on only one disk"
+          description: "Bring a replica back online. Run quorate replication replicas to see their states."
       - alert: QuorateNotWritable
         expr: max by (cluster) (quorate_writable) == 0
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} takes no writes"
-          description: "quorate status says why."
+          summary: "{{ $labels.cluster }} is not accepting writes"
+          description: "Run quorate status to see the reason."
       - alert: QuorateBackupOverdue
         # Only nodes with backup.to report these metrics. The age is +Inf until a backup is known.
         expr: min by (cluster) (quorate_backup_age_seconds) > 1.5 * max by (cluster) (quorate_backup_interval_seconds)

@@ -1,16 +1,16 @@
-# Node 3 of 3, one data centre: any one machine may fail.
-# Everything else has a default: `quorate config explain --config n3.yaml` shows it and says what it means.
+# Node 3 of 3 in one data center. The cluster tolerates the loss of any one machine.
+# All other settings have defaults; `quorate config explain --config n3.yaml` lists and describes them.
 cluster: quorate
 node:
   name: n3
   data_dir: /var/lib/quorate
 listen:
-  host: 10.0.0.3     # this machine's own address in a network that only the cluster and its clients share
-members:            # the initial voters: the same list, in the same order, on every node
+  host: 10.0.0.3     # this machine's address on a network that only the cluster and its clients can reach
+members:            # the initial voters; use the same list, in the same order, on every node
   - n1=10.0.0.1:7400
   - n2=10.0.0.2:7400
   - n3=10.0.0.3:7400
 preset: lan
-insecure: true      # plain text beyond this machine: there is no TLS yet, so keep the network private
+insecure: true      # allows unencrypted remote connections; TLS is not supported yet, so keep the network private
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
 # membership.allow_bootstrap: false

@@ -9,7 +9,7 @@ import io.quorate.embedded.Quorate;
 import java.time.Duration;
 import java.util.Map;
 
-/** The replication guide of Needle in Java: its calls in its order. Run by needle.sh. */
+/** Follows Needle's replication guide call by call, using Quorate's Java API. Run by needle.sh. */
 class Needle {
   static void main() throws Exception {
     // Primary-Replica Setup
@@ -67,7 +67,7 @@ class Needle {
           System.out.println(results.header().node());
         }
 
-        // LoadBalancer: round-robin reads of the replicas
+        // LoadBalancer: round-robin reads across the replicas
         var balanced = documents.withReadPreference(ReadPreference.SECONDARY);
         for (var i = 0; i < 2; i++) {
           System.out.println(balanced.search(query, 10).header().node());

@@ -1,4 +1,4 @@
-# For the scripts beside this file: a folder of their own, and an end that leaves nothing.
+# Shared setup for the guide scripts: runs each in a temporary directory and cleans up on exit.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 folder=$(mktemp -d)
@@ -15,7 +15,7 @@ trap finish EXIT
 cd "$folder"
 ln -s "$root/quorate" "$root/quorate-server" .
 
-# Repeats a command until it succeeds, for two minutes at most, and prints what it printed last.
+# Retries a command for up to two minutes until it succeeds, and prints its last output.
 eventually() {
   local answer
   for _ in $(seq 240); do

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The replication guide of Nexus, typed into Quorate. Only hosts, ports and the prefix of variables are ours. Needs a built Quorate (./quorate version).
+# Runs Nexus's replication guide against Quorate, changing only hosts, ports and the variable prefix. Requires a Quorate build (./quorate version).
 . "$(dirname "$0")/lib.sh"
 
 # Start Master
@@ -7,7 +7,7 @@ QUORATE_REPLICATION_ROLE=master \
 QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:15475 \
 ./quorate-server >master.log &
 
-# Start Replica, on the same machine: so it needs a port of its own
+# Start Replica (on the same machine, so it needs its own port)
 export QUORATE_REPLICATION_MODE="async"
 QUORATE_REPLICATION_ROLE=replica \
 QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:15485 \
@@ -18,7 +18,7 @@ QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:15475 \
 eventually 'curl -sf http://127.0.0.1:15477/replication/status | grep "\"role\":\"master\".*\"connected_replicas\":1"'
 eventually 'curl -sf http://127.0.0.1:15477/replication/status | grep "\"replication_lag_ms\""'
 
-# Sync Mode, from the master's next start on
+# Sync Mode (takes effect when the master restarts)
 kill %1 && wait %1 || true
 export QUORATE_REPLICATION_MODE="sync"
 export QUORATE_REPLICATION_SYNC_QUORUM=1
@@ -30,11 +30,11 @@ export QUORATE_ENDPOINTS=127.0.0.1:15475
 eventually './quorate status | grep "primary-replica sync"'
 eventually './quorate kv put user:1 John | grep "replicated to .*15475.*15485"'
 
-# Manual Failover, asked of the replica
+# Manual Failover (requested from the replica)
 curl -s -X POST http://127.0.0.1:15487/replication/promote | grep '"done":true'
 ./quorate kv put user:1 Jane
 
-# Automatic Failover: from the first start on, or for a running cluster
+# Automatic Failover can be enabled at the first start or on a running cluster
 export QUORATE_REPLICATION_AUTO_FAILOVER="true"
 ./quorate replication auto-failover on
 ./quorate kv put user:1 Joan

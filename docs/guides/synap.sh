@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The replication guide of Synap, typed into Quorate. Only hosts and ports are ours. Needs a built Quorate (./quorate version).
+# Runs Synap's replication guide against Quorate, changing only hosts and ports. Requires a Quorate build (./quorate version).
 . "$(dirname "$0")/lib.sh"
 
 # Master Configuration
@@ -23,7 +23,7 @@ persistence:
     enabled: true
 YAML
 
-# Replica Configuration; all on one machine, so each replica has ports of its own
+# Replica Configuration (all on one machine, so each replica has its own ports)
 for replica in 1 2; do
   cat >replica$replica.yaml <<YAML
 server:
@@ -59,12 +59,12 @@ eventually 'curl -sf -X POST http://127.0.0.1:15500/kv/set \
 eventually 'curl -sf http://127.0.0.1:15510/kv/get/user:1 | grep "John Doe"'
 eventually 'curl -sf http://127.0.0.1:15520/kv/get/user:1 | grep "John Doe"'
 
-# Monitoring; names have the prefix quorate_, and times are in seconds
+# Monitoring (metric names start with quorate_, and times are in seconds)
 curl -sf http://127.0.0.1:15500/metrics | grep replication >/dev/null
 curl -sf http://127.0.0.1:15510/metrics | grep replication_lag_operations
 curl -sf http://127.0.0.1:15510/metrics | grep replication_lag_seconds
 
-# Manual Failover: stop the master, promote a replica. The configurations need no change, and nothing a restart.
+# Manual Failover: stop the master and promote a replica. No configuration change or restart is needed.
 kill %1 && wait %1 || true
 curl -sf -X POST http://127.0.0.1:15510/replication/promote | grep '"done":true'
 eventually 'curl -sf -X POST http://127.0.0.1:15510/kv/set \

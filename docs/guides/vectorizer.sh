@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# The replication guide of Vectorizer and the status call of the platform's, typed into Quorate. Only hosts and ports are ours.
-# Needs a built Quorate (./quorate version).
+# Runs Vectorizer's replication guide and the platform guide's status call against Quorate, changing only hosts and ports.
+# Requires a Quorate build (./quorate version).
 . "$(dirname "$0")/lib.sh"
 
-# Master Node Configuration, by environment variables
+# Master Node Configuration (environment variables)
 export REPLICATION_ROLE=master
 export REPLICATION_BIND_ADDRESS=127.0.0.1:15600
 export REPLICATION_HEARTBEAT_INTERVAL=5
@@ -11,7 +11,7 @@ export REPLICATION_LOG_SIZE=1000000
 ./quorate-server >master.log &
 unset REPLICATION_ROLE REPLICATION_BIND_ADDRESS REPLICATION_HEARTBEAT_INTERVAL REPLICATION_LOG_SIZE
 
-# Replica Node Configuration, by YAML
+# Replica Node Configuration (YAML)
 cat >replica.yaml <<'YAML'
 replication:
   enabled: true
@@ -44,7 +44,7 @@ eventually 'curl -sf http://localhost:15602/replication/replicas | grep "\"statu
 replicas=$(curl -sf http://localhost:15602/replication/replicas)
 for field in id host port status lag_ms last_heartbeat operations_synced address offset lag_operations count; do grep -q "\"$field\":" <<<"$replicas"; done
 
-# The platform: GET /admin/replication/status
+# From the platform guide: GET /admin/replication/status
 admin=$(curl -sf http://localhost:15602/admin/replication/status)
 for field in primary replicas host lag_bytes lag_seconds status; do grep -q "\"$field\":" <<<"$admin"; done
 grep streaming <<<"$admin"
@@ -55,7 +55,7 @@ post http://localhost:15602/collections/create -d '{"name":"collection","dimensi
 post http://localhost:15602/documents/put -d '{"collection":"collection","documents":[{"id":"1","vector":[0.1,0.9,0]}]}'
 post http://localhost:15612/documents/search -d '{"collection":"collection","vector":[0,1,0]}' | grep '"id":"1"'
 
-# Texts instead of vectors: the example's insert_text and search
+# Insert and search text instead of vectors, like the example's insert_text and search
 post http://localhost:15602/collections/create -d '{"name":"texts","texts":["text"]}'
 post http://localhost:15602/documents/put -d '{"collection":"texts","documents":[{"id":"1","metadata":{"text":"New document"}}]}'
 post http://localhost:15612/documents/search -d '{"collection":"texts","text":"document"}' | grep '"id":"1"'

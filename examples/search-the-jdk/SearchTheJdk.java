@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** The types of the running JDK as documents: their names and comments, and a vector of both. */
+/** Exports each JDK type as a document with its name, its Javadoc and an embedding of both. */
 class SearchTheJdk {
   private static final int DIMENSION = 256;
   private static final Pattern COMMENT = Pattern.compile("/\\*\\*(.*?)\\*/", Pattern.DOTALL);
@@ -31,12 +31,12 @@ class SearchTheJdk {
     }
   }
 
-  private static void export(Path to) throws Exception {
+  private static void export(Path output) throws Exception {
     var json = new ObjectMapper();
     var embedder = Embedder.hashing(DIMENSION);
     int count = 0;
     try (var sources = new ZipFile(System.getProperty("java.home") + "/lib/src.zip");
-        var lines = Files.newBufferedWriter(to)) {
+        var lines = Files.newBufferedWriter(output)) {
       for (ZipEntry entry : Collections.list(sources.entries())) {
         String[] path = entry.getName().split("/", 2); // module/package/Type.java
         if (path.length < 2 || !path[1].endsWith(".java") || path[1].endsWith("-info.java")) {
@@ -59,7 +59,7 @@ class SearchTheJdk {
     System.out.printf("%,d types%n", count);
   }
 
-  /** The last one before the type is declared, as plain text. */
+  /** Returns the last Javadoc comment before the type's declaration, as plain text. */
   private static String comment(String type, String source) {
     Matcher declared =
         Pattern.compile("\\b(class|interface|enum|record)\\s+" + Pattern.quote(type) + "\\b")
@@ -72,7 +72,7 @@ class SearchTheJdk {
         comment = comments.group(1);
         end = comments.end();
       }
-      // A declaration that is only mentioned in a comment has something else between.
+      // Skip matches inside comments, which are separated from the last Javadoc by other code.
       if (end >= 0 && source.substring(end, declared.start()).indexOf(';') < 0) {
         break;
       }
@@ -92,21 +92,21 @@ class SearchTheJdk {
       var sample =
           types.query(DocumentQuery.where(Filter.all()).withLimit(200).withVectors()).documents();
       int found = 0;
-      int wanted = 0;
+      int expected = 0;
       boolean exact = true;
-      for (var each : sample) {
-        SearchResult near = types.search(each.vector(), 10);
+      for (var doc : sample) {
+        SearchResult near = types.search(doc.vector(), 10);
         exact &= near.exact();
         var nearest =
             new HashSet<>(
-                ids(types.search(each.vector(), SearchOptions.nearest(10).withExactSearch())));
-        wanted += nearest.size();
+                ids(types.search(doc.vector(), SearchOptions.nearest(10).withExactSearch())));
+        expected += nearest.size();
         nearest.retainAll(ids(near));
         found += nearest.size();
       }
       System.out.printf(
-          "%s: %.1f %% of what exact searches find%n",
-          exact ? "without an index" : "by the index", 100.0 * found / wanted);
+          "%s: %.1f%% recall compared with exact search%n",
+          exact ? "without an index" : "with the index", 100.0 * found / expected);
     }
   }
 

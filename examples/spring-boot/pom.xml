@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- Not a module of the build. It imports what spring-boot-starter-parent has as its versions, which wins over the client's own. -->
+  <!-- This example is not part of the main build. It imports Spring Boot's dependency versions, which override the client's. -->
   <groupId>example</groupId>
   <artifactId>quorate-with-spring-boot</artifactId>
   <version>1</version>

@@ -4,8 +4,8 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{30} - %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Without this file logback prints DEBUG. -->
-  <!-- The servers in this JVM tell every message that was cut. -->
+  <!-- Without this file, Logback logs at DEBUG level. -->
+  <!-- In-process servers would log every message that a fault interrupts. -->
   <logger name="org.apache.ratis" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>

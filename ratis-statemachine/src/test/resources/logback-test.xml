@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{30} - %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Without this file logback prints DEBUG. -->
+  <!-- Without this file, Logback logs at DEBUG level. -->
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>

@@ -1,9 +1,9 @@
 <configuration>
-  <!-- One line per event, to standard output: whoever runs the node (systemd, a container, a terminal) keeps it. -->
+  <!-- Logs one line per event to standard output, for systemd, the container runtime or the terminal to collect. -->
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
       <charset>UTF-8</charset>
-      <!-- A stack trace follows on lines of its own. -->
+      <!-- Stack traces follow on separate lines. -->
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z', UTC} %-5level %logger{0} %replace(%msg){'[\r\n]+', ' | '}%n%ex</pattern>
     </encoder>
   </appender>
@@ -15,13 +15,13 @@
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>
-  <!-- Whether a host has a hardware address is nothing that anybody can act on. -->
+  <!-- Warnings about a missing MAC address are not actionable. -->
   <logger name="io.grpc.netty.shaded.io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="org.apache.ratis.thirdparty.io.netty.util.internal.MacAddressUtil" level="ERROR"/>
-  <!-- It says at WARN, many times a second, that a peer is away; status and metrics say it better. -->
+  <!-- Ratis warns many times a second about an unreachable peer. Status and metrics already report this. -->
   <logger name="org.apache.ratis.grpc.server" level="ERROR"/>
-  <!-- A peer that stops is an error with a stack trace there; what fails for good is reported by DivisionSupervisor. -->
+  <!-- Ratis logs a stack trace whenever a peer stops. DivisionSupervisor reports permanent failures. -->
   <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
-  <!-- Repeats, with its whole stack, what RatisGroup has said of an entry that could not be applied. -->
+  <!-- RatisGroup already logs entries that fail to apply. This logger would repeat that with a stack trace. -->
   <logger name="org.apache.ratis.server.impl.StateMachineUpdater" level="OFF"/>
 </configuration>

@@ -8,7 +8,7 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
-/** Puts a key: {@code --quorate.endpoints=HOST:PORT,HOST:PORT}. */
+/** Writes a key. Run with {@code --quorate.endpoints=HOST:PORT,HOST:PORT}. */
 @SpringBootApplication
 public class Application {
   @Bean

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 
 /**
  * An immutable snapshot of a repository's history, and the rules that decide which timeline is
- * current and which backups have expired. See docs/design/040-backup-timelines.md.
+ * current and which backups have expired. See docs/design/040-backup-timelines-and-keys.md.
  *
  * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
  * sequence number. No rule depends on a clock, except among backups that predate the catalog.

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /**
  * Decides whether a restarted primary may serve requests. A replica may have been promoted while
  * the primary was down, and getting no response from a replica does not rule that out. See
- * docs/design/037-restarted-primary.md.
+ * docs/design/037-epoch-confirmation-after-a-restart.md.
  */
 public final class EpochConfirmation {
   /** The state that the cluster status shows for a primary that is waiting for confirmation. */
