@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.harness.text.DurationFormat;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -9,8 +8,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses and formats durations such as {@code 500ms}, {@code 5s}, {@code 1.5s}, {@code 1m}, {@code
- * 2h} and {@code 1d}.
+ * Parses durations such as {@code 500ms}, {@code 5s}, {@code 1.5s}, {@code 1m}, {@code 2h} and
+ * {@code 1d}.
  */
 public final class Durations implements ITypeConverter<Duration> {
   private static final Pattern PATTERN = Pattern.compile("(\\d{1,12}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
@@ -49,13 +48,5 @@ public final class Durations implements ITypeConverter<Duration> {
         };
     return Optional.of(
         Duration.ofMillis(Math.round(Double.parseDouble(matcher.group(1)) * unitMs)));
-  }
-
-  /**
-   * Formats a duration in a short form that {@link #convert} accepts, such as {@code 1.5s}.
-   * Fractions of a millisecond are dropped.
-   */
-  public static String format(Duration duration) {
-    return DurationFormat.of(duration);
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.harness.text.DurationFormat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,11 +36,11 @@ class DurationsTest {
   @ParameterizedTest
   @ValueSource(strings = {"500ms", "5s", "1.5s", "90s", "1m", "2h"})
   void roundTripsThroughText(String text) {
-    assertEquals(text, Durations.format(new Durations().convert(text)));
+    assertEquals(text, DurationFormat.of(new Durations().convert(text)));
   }
 
   @Test
   void formatsDaysAsHours() {
-    assertEquals("48h", Durations.format(Duration.ofDays(2)));
+    assertEquals("48h", DurationFormat.of(Duration.ofDays(2)));
   }
 }

@@ -2,12 +2,12 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Plural;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
@@ -127,7 +127,7 @@ final class BackupCreate extends ClientCommand {
                 .formatted(
                     backup.id(),
                     backup.node(),
-                    Durations.format(elapsed),
+                    DurationFormat.of(elapsed),
                     Plural.of(backup.keys(), "key"),
                     Plural.of(backup.documents(), "document"),
                     backup.index(),

@@ -1,8 +1,8 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.Durations;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.ProgressLine;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.ProgressListener;
 import java.time.Duration;
 import java.util.Locale;
@@ -40,7 +40,7 @@ public final class BackupProgress implements ProgressListener, AutoCloseable {
         (double) (System.nanoTime() - phaseStartNanos) / (done - doneAtPhaseStart) * (total - done);
     return text
         + ", %s left"
-            .formatted(Durations.format(Duration.ofSeconds((long) (remainingNanos / 1e9) + 1)));
+            .formatted(DurationFormat.of(Duration.ofSeconds((long) (remainingNanos / 1e9) + 1)));
   }
 
   /** Formats a size in MiB. */

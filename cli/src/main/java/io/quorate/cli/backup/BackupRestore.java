@@ -1,10 +1,10 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Plural;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.harness.text.ToolName;
 import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.config.NodeConfig;
@@ -163,9 +163,9 @@ final class BackupRestore extends Subcommand {
           .line(
               plan
                   ? "The target directory is %s. The backup is intact; reading and verifying it took %s, and a restore takes about as long."
-                      .formatted(directory, Durations.format(elapsed))
+                      .formatted(directory, DurationFormat.of(elapsed))
                   : "The data was written to %s in %s. Start this node with `%s`, then start the other nodes with empty data directories."
-                      .formatted(directory, Durations.format(elapsed), serverCommand()));
+                      .formatted(directory, DurationFormat.of(elapsed), serverCommand()));
       return ExitCode.OK;
     }
   }

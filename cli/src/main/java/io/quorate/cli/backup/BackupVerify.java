@@ -1,8 +1,8 @@
 package io.quorate.cli.backup;
 
-import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
+import io.quorate.harness.text.DurationFormat;
 import java.io.IOException;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -40,7 +40,7 @@ final class BackupVerify extends Subcommand {
                     .formatted(
                         backup.id(),
                         BackupProgress.formatSize(backup.sizeBytes()),
-                        Durations.format(elapsed),
+                        DurationFormat.of(elapsed),
                         backup.digest(),
                         backup.index()));
       }

@@ -1,7 +1,6 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.Durations;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.Plural;
@@ -11,6 +10,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnsafeOperationException;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
@@ -62,7 +62,7 @@ record InPlaceRestore(
     progress.clear();
     output.note(
         "Each node first copies the backup, which takes about %s, while the cluster stays online. Reads and writes are then unavailable while the nodes switch over: a few seconds, or longer if many writes are rolled back."
-            .formatted(Durations.format(Duration.ofNanos(System.nanoTime() - startedAt))));
+            .formatted(DurationFormat.of(Duration.ofNanos(System.nanoTime() - startedAt))));
     report(backup, lost, false);
   }
 

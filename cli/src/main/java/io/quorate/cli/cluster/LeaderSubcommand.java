@@ -2,12 +2,12 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.Durations;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Admin;
 import io.quorate.client.LeaderChange;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.json.Json;
 import io.quorate.text.Terms;
 import java.time.Duration;
@@ -66,7 +66,7 @@ abstract class LeaderSubcommand extends ClientCommand {
             "TIMEOUT",
             "%s was elected in %s, but the cluster is still not accepting writes after %s"
                 .formatted(
-                    change.leader(), Terms.format(change.term()), Durations.format(timeout)));
+                    change.leader(), Terms.format(change.term()), DurationFormat.of(timeout)));
       }
       Thread.sleep(POLL_INTERVAL_MS);
     }

@@ -7,6 +7,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.client.Lease;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.DurationFormat;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
 import java.time.Duration;
@@ -120,8 +121,8 @@ public final class LeaseCommand extends CommandGroup {
           var lease = info.lease();
           table.row(
               lease.id(),
-              Durations.format(lease.ttl()),
-              Durations.format(lease.remaining()),
+              DurationFormat.of(lease.ttl()),
+              DurationFormat.of(lease.remaining()),
               info.keys());
         }
         output().text(table.toString());
@@ -132,7 +133,7 @@ public final class LeaseCommand extends CommandGroup {
 
   private static void print(Output output, Lease lease) {
     if (output.json()) output.document(json(lease));
-    else output.line("lease " + lease.id() + ", " + Durations.format(lease.ttl()));
+    else output.line("lease " + lease.id() + ", " + DurationFormat.of(lease.ttl()));
   }
 
   private static Json.Fields json(Lease lease) {
