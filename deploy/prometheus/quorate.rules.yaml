@@ -26,7 +26,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.node }} differs from that of other nodes"
-          description: "Run quorate status to see when it diverged and how to repair it. See docs/equal-copies.md."
+          description: "Run quorate status to see when it diverged and how to repair it. See docs/guides/consistency-checks.md."
       - alert: QuorateWritesAtRisk
         # -1 means that the duration is unknown, for example after the leader has restarted.
         expr: max by (cluster) (quorate_at_risk_seconds) > 10 or max by (cluster) (quorate_at_risk_seconds == -1)

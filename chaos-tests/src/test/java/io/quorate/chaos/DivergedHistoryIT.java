@@ -101,7 +101,9 @@ class DivergedHistoryIT {
     }
   }
 
-  /** Keeps one history and discards the other, following the procedure in docs/runbooks.md. */
+  /**
+   * Keeps one history and discards the other, following the procedure in docs/guides/runbooks.md.
+   */
   private static void keepOneHistory(Cluster cluster, ClusterNode kept, List<ClusterNode> discarded)
       throws IOException {
     for (var node : cluster.nodes()) {

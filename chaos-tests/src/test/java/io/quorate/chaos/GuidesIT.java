@@ -7,14 +7,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the scripts in {@code docs/guides}, which replay the replication guides of other products
- * against Quorate.
+ * Runs the scripts in {@code examples/guides}, which replay the replication guides of other
+ * products against Quorate.
  */
 class GuidesIT {
   @ParameterizedTest
   @ValueSource(strings = {"nexus", "synap", "vectorizer", "needle"})
   void guideScriptSucceeds(String guide) throws Exception {
-    var script = Path.of("..", "docs", "guides", guide + ".sh").toRealPath();
+    var script = Path.of("..", "examples", "guides", guide + ".sh").toRealPath();
     var process = new ProcessBuilder("bash", script.toString()).inheritIO();
     process.environment().put("JAVA_HOME", System.getProperty("java.home"));
     assertEquals(0, process.start().waitFor());

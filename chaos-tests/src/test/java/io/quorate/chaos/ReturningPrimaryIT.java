@@ -354,7 +354,7 @@ class ReturningPrimaryIT {
                 client.kv().withTimeout(Cluster.SOON).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
-                former.start("membership.allow_bootstrap=false"); // as in docs/runbooks.md
+                former.start("membership.allow_bootstrap=false"); // as in docs/guides/runbooks.md
                 Await.until(
                     "the former primary logs that it is waiting to join",
                     Cluster.SOON,

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a starting node detects diverged histories, and that the procedure in docs/runbooks.md
- * keeps the history that the operator chooses.
+ * Tests that a starting node detects diverged histories, and that the procedure in
+ * docs/guides/runbooks.md keeps the history that the operator chooses.
  */
 @Timeout(180)
 @Tag("integration")

@@ -16,12 +16,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the examples in docs/embedded.md and checks that the page matches this source line by line.
+ * Runs the examples in docs/guides/embedded.md and checks that the page matches this source line by
+ * line.
  */
 @Timeout(120)
 @Tag("integration")
 class DocumentedExamplesTest {
-  private static final Path PAGE = Path.of("../docs/embedded.md");
+  private static final Path PAGE = Path.of("../docs/guides/embedded.md");
   private static final Path SOURCE_FILE =
       Path.of("src/test/java/io/quorate/embedded/DocumentedExamplesTest.java");
 

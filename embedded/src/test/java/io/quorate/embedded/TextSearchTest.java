@@ -95,7 +95,7 @@ class TextSearchTest {
         "An [object] of java.util.Map has [keys].", hit.highlights().get(0).format("[", "]"));
   }
 
-  /** Follows the procedure in docs/documents.md for changing the analyzer. */
+  /** Follows the procedure in docs/guides/documents.md for changing the analyzer. */
   @Test
   void collectionCanBeCopiedAndSearched() {
     var source = documents;

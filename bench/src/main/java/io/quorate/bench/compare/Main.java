@@ -18,7 +18,7 @@ import java.util.TreeMap;
 
 /**
  * Compares the jar of this build with that of a commit, which the script has built; see {@code
- * docs/performance.md}. What it must know beside the arguments comes in system properties.
+ * docs/concepts/performance.md}. What it must know beside the arguments comes in system properties.
  */
 public final class Main {
   /** The script makes 1 of it, with which a JVM also ends that cannot start. */

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.TreeMap;
 
-/** Compares Quorate with each peer that is asked for; see {@code docs/performance.md}. */
+/** Compares Quorate with each peer that is asked for; see {@code docs/concepts/performance.md}. */
 public final class Main {
   private final Options options;
   private final String command;

@@ -181,7 +181,7 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
               + e.getMessage()
               + ". Nothing was removed. If the other members have a leader, move node.data_dir"
               + " aside and start this node again. Otherwise this may be the last copy of the data;"
-              + " see \"Damaged log\" in docs/runbooks.md (lowest term: "
+              + " see \"Damaged log\" in docs/guides/runbooks.md (lowest term: "
               + group.termBefore()
               + ")",
           e);

@@ -1,18 +1,18 @@
 # Shared setup for the guide scripts: runs each in a temporary directory and cleans up on exit.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-folder=$(mktemp -d)
+directory=$(mktemp -d)
 finish() {
   status=$?
   trap - EXIT
   kill $(jobs -p) 2>/dev/null || true
   wait
-  [ "$status" = 0 ] && echo "$0: every line did what its guide says" || tail -n 20 "$folder"/*.log >&2
-  rm -rf "$folder"
+  [ "$status" = 0 ] && echo "$0: every command behaved as the guide describes" || tail -n 20 "$directory"/*.log >&2
+  rm -rf "$directory"
   exit "$status"
 }
 trap finish EXIT
-cd "$folder"
+cd "$directory"
 ln -s "$root/quorate" "$root/quorate-server" .
 
 # Retries a command for up to two minutes until it succeeds, and prints its last output.
@@ -22,6 +22,6 @@ eventually() {
     if answer=$(eval "$1" 2>&1); then echo "$answer" && return; fi
     sleep 0.5
   done
-  printf 'not within two minutes: %s\n%s\n' "$1" "$answer" >&2
+  printf 'timed out after two minutes: %s\n%s\n' "$1" "$answer" >&2
   return 1
 }
