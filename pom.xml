@@ -35,9 +35,10 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- proto and client say 17. -->
+    <!-- The modules that support Java 17 override this. -->
     <maven.compiler.release>25</maven.compiler.release>
-    <!-- JVM arguments of the tests, besides the first compiler only; the Java 17 modules empty it, 17 does not know the second one. -->
+    <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
+         know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <skipTests>false</skipTests>
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
@@ -46,33 +47,34 @@
     <unit.skip>${skipTests}</unit.skip>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
-    <!-- check | apply. To repair: mvn -N process-sources -Dformat.mode=apply -->
+    <!-- Either check or apply. To reformat the sources, run: mvn -N process-sources -Dformat.mode=apply -->
     <format.mode>check</format.mode>
     <format.skip>false</format.skip>
-    <!-- true: no AOT cache beside quorate.jar; nodes then start slowly. -->
+    <!-- If true, no AOT cache is built for quorate.jar, and nodes start more slowly. -->
     <quorate.aot.skip>false</quorate.aot.skip>
 
-    <!-- Newest whose protoc and plugin executables are published: 1.84+ lacks protoc-gen-grpc-java, 4.36.0 lacks protoc. -->
+    <!-- The newest versions with published executables: gRPC 1.84+ lacks protoc-gen-grpc-java, and protobuf 4.36.0 lacks protoc. -->
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <!-- What generates messages and stubs. Its output runs on libraries of its own version or newer, and an application may bring
-         older ones than we do: the parent of Spring Boot 4.1.0 has grpc 1.80.0 and protobuf 4.34.2. (4.33.6 is published for Linux only.) -->
+    <!-- The code generator versions. Generated code needs runtime libraries of the same version or newer, and applications may use
+         older libraries than this build: Spring Boot 4.1.0 has gRPC 1.80.0 and protobuf 4.34.2. (protoc 4.33.6 is published for
+         Linux only.) -->
     <protoc.version>4.33.5</protoc.version>
     <grpc.generator.version>1.80.0</grpc.generator.version>
     <ratis.version>3.3.0</ratis.version>
     <jackson.version>2.22.4</jackson.version>
     <jmh.version>1.37</jmh.version>
-    <!-- 2.51+ needs artifacts that are not published. -->
+    <!-- Error Prone 2.51+ depends on artifacts that are not published. -->
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
-    <!-- 2.0.0 has no all-deps jar. -->
+    <!-- Version 2.0.0 of google-java-format has no all-deps jar. -->
     <gjf.version>1.36.0</gjf.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- Our own modules. -->
+      <!-- The modules of this project. -->
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-proto</artifactId>
@@ -124,7 +126,7 @@
         <version>${project.version}</version>
       </dependency>
 
-      <!-- The wire between clients and nodes, and between nodes. -->
+      <!-- The RPC transport between clients and nodes, and between nodes. -->
       <dependency>
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
@@ -132,7 +134,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Messages on the wire and in the log. -->
+      <!-- The encoding of RPC messages and log entries. -->
       <dependency>
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-bom</artifactId>
@@ -141,65 +143,64 @@
         <scope>import</scope>
       </dependency>
 
-      <!-- Not ours: gRPC wants the -android and the -jre flavour of it at once. -->
+      <!-- Guava is a transitive dependency. It is pinned because gRPC requires both its -android and -jre flavors. -->
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>33.6.0-jre</version>
       </dependency>
 
-      <!-- The client's JSON; gRPC brings it anyhow. -->
+      <!-- JSON support in the client. gRPC already depends on Gson. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>2.14.0</version>
       </dependency>
 
-      <!-- Raft: the server itself, with BaseStateMachine. -->
+      <!-- The Ratis server, including BaseStateMachine. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: the StateMachine and RaftServer interfaces. -->
+      <!-- The Ratis StateMachine and RaftServer interfaces. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server-api</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: its transport between peers. -->
+      <!-- The Ratis transport between peers. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-grpc</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: administration (membership, leadership transfer) is a client's call. -->
+      <!-- The Ratis client, which is the API for membership changes and leadership transfers. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-client</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: ids, properties, terms. -->
+      <!-- Common Ratis types, such as IDs, properties and terms. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-common</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: the interface by which it reports its own metrics. -->
+      <!-- The interface through which Ratis reports its metrics. -->
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-api</artifactId>
         <version>${ratis.version}</version>
       </dependency>
-      <!-- Raft: an implementation of that interface, until our own MetricRegistries replaces it. -->
 
-      <!-- The store under the engine. -->
+      <!-- The storage engine of the state machine. -->
       <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>11.8.1</version>
       </dependency>
-      <!-- Graphs of near vectors, and words. Not 10.5.1, whose merges lose recall. -->
+      <!-- Vector and full-text indexes. Avoid 10.5.1, whose merges reduce recall. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-core</artifactId>
@@ -217,7 +218,7 @@
         <artifactId>lucene-analysis-icu</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- doc import: reads Parquet without Hadoop, and these two what most writers compress it with. -->
+      <!-- Reads Parquet for `doc import` without Hadoop. The next two libraries are the most common Parquet compression codecs. -->
       <dependency>
         <groupId>dev.hardwood</groupId>
         <artifactId>hardwood-core</artifactId>
@@ -248,38 +249,38 @@
         <version>0.31.0</version>
       </dependency>
 
-      <!-- JSON of the command line and of HTTP. -->
+      <!-- JSON support for the CLI and the HTTP API. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>
-      <!-- The server's configuration file. -->
+      <!-- Parses the server's YAML configuration file. -->
       <dependency>
         <groupId>com.fasterxml.jackson.dataformat</groupId>
         <artifactId>jackson-dataformat-yaml</artifactId>
         <version>${jackson.version}</version>
       </dependency>
-      <!-- Metrics in the text form that Prometheus reads. -->
+      <!-- Exports metrics in the Prometheus text format. -->
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>1.17.2</version>
       </dependency>
-      <!-- The HTTP port. The core alone: Javalin on top of it would bring 31 more jars and half of its start again (design 028). -->
+      <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (design 028). -->
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-server</artifactId>
         <version>12.1.15</version>
       </dependency>
-      <!-- The command line: verbs, options, help, completion. -->
+      <!-- CLI parsing: subcommands, options, help and completion. -->
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>4.7.7</version>
       </dependency>
 
-      <!-- The prompt of `quorate shell`; only what reads a line, and without native code. -->
+      <!-- Line editing for `quorate shell`. Only the line reader is used, without native code. -->
       <dependency>
         <groupId>org.jline</groupId>
         <artifactId>jline-reader</artifactId>
@@ -292,13 +293,13 @@
         </exclusions>
       </dependency>
 
-      <!-- Logging: what our code calls, and what Ratis calls. -->
+      <!-- The logging API that Quorate and Ratis use. -->
       <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>2.0.20</version>
       </dependency>
-      <!-- Logging: what writes it. -->
+      <!-- The logging backend. -->
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
@@ -323,14 +324,14 @@
         <artifactId>HdrHistogram</artifactId>
         <version>2.2.2</version>
       </dependency>
-      <!-- Micro benchmarks. -->
+      <!-- Microbenchmarks. -->
       <dependency>
         <groupId>org.openjdk.jmh</groupId>
         <artifactId>jmh-core</artifactId>
         <version>${jmh.version}</version>
       </dependency>
 
-      <!-- Tests. -->
+      <!-- The test framework. -->
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
@@ -338,13 +339,13 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Tests: await a condition with a deadline; no sleeps. -->
+      <!-- Lets tests wait for a condition with a timeout instead of sleeping. -->
       <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
         <version>4.3.0</version>
       </dependency>
-      <!-- Tests: holds the borders between packages. -->
+      <!-- Enforces the dependency rules between packages in tests. -->
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
@@ -353,7 +354,7 @@
     </dependencies>
   </dependencyManagement>
 
-  <!-- For every module. -->
+  <!-- Dependencies of every module. -->
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -399,7 +400,7 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
         </plugin>
-        <!-- Named by what applications use. -->
+        <!-- Enabled by the modules that applications depend on. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
@@ -451,7 +452,7 @@
                 <requireMavenVersion>
                   <version>3.8.6</version>
                 </requireMavenVersion>
-                <!-- Not dependencyConvergence: gRPC and Guava disagree about annotation jars. -->
+                <!-- dependencyConvergence is not used, because gRPC and Guava require different versions of annotation jars. -->
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>
                 <bannedDependencies>
@@ -479,7 +480,8 @@
             </goals>
             <configuration>
               <version>[25,26)</version>
-              <!-- By default it selects nothing when Maven's own JDK matches, and then exec takes the java of the PATH. -->
+              <!-- By default, no toolchain is selected if Maven's own JDK matches, and the exec plugin then uses the java on the
+                   PATH. -->
               <useJdk>Never</useJdk>
             </configuration>
           </execution>
@@ -495,13 +497,14 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Werror</arg>
-            <!-- classfile and path complain about other people's jars, this-escape about every start in a constructor. -->
+            <!-- The classfile and path lints warn about third-party jars, and this-escape warns about every constructor that starts
+                 something. -->
             <arg>-Xlint:all,-processing,-serial,-options,-exports,-requires-automatic,-classfile,-path,-this-escape</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-            <!-- The second compiler has not paid when javac ends: a quarter of the time of all modules. -->
+            <!-- javac finishes before C2 pays off. Using only C1 saves a quarter of the compile time across all modules. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
@@ -529,8 +532,8 @@
         </configuration>
       </plugin>
 
-      <!-- The format of all modules, once, in the root. The jar goes on -cp by hand: includePluginDependencies mixes an
-           old Guava in. It runs on the toolchain: inside Maven's JDK 17 it could not parse Java 25. -->
+      <!-- Checks the format of all modules once, from the root. The jar is put on -cp explicitly, because includePluginDependencies
+           adds an old Guava. The formatter runs on the toolchain JDK, because it cannot parse Java 25 on Maven's JDK 17. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -561,7 +564,7 @@
               <skip>${format.skip}</skip>
               <executable>java</executable>
               <arguments>
-                <!-- As for javac above: over before the second compiler has paid. -->
+                <!-- Use only C1, as for javac above: the formatter finishes before C2 pays off. -->
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
@@ -597,7 +600,7 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
-          <!-- Half of the time they wait for time-outs of their nodes. -->
+          <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
           <forkCount>2</forkCount>
           <groups>${unit.tags}</groups>
           <skip>${unit.skip}</skip>

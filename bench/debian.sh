@@ -1,5 +1,5 @@
-# Sourced by the scripts that measure other stores, in this folder: programs of Debian's packages, unpacked into a folder of ours and
-# not installed. So nothing of the system changes, and no service is started.
+# Sourced from this directory by the scripts that benchmark other stores. Unpacks Debian packages under target/ instead of installing
+# them, so the system is not modified and no service is started.
 debian=$PWD/target/peers/debian
 export PATH=$debian/usr/bin:$debian/usr/sbin:$PATH
 fetch() {
@@ -12,6 +12,6 @@ unpack() { # PACKAGE
   fetch "$1" || { apt-get -qq update >&2 && fetch "$1"; } || return
   for package in "$debian"/archives/*.deb; do dpkg-deb -x "$package" "$debian" || return; done
 }
-unpacked() { # PROGRAM PACKAGE
+ensure_program() { # PROGRAM PACKAGE
   command -v "$1" >/dev/null || { unpack "$2" && command -v "$1" >/dev/null; }
 }

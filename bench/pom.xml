@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-bench</artifactId>
   <name>Quorate: bench</name>
-  <description>Micro benchmarks and the load generator</description>
+  <description>Microbenchmarks and performance comparisons with other commits and other stores</description>
 
   <dependencies>
     <dependency>
@@ -31,7 +31,7 @@
       <artifactId>quorate-cli</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Clusters of real processes, and the load on them. -->
+    <!-- Provides clusters of real server processes and the load to run on them. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-chaos-tests</artifactId>
@@ -58,7 +58,7 @@
 
   <build>
     <plugins>
-      <!-- JMH generates the benchmark loops by an annotation processor; what it generates is not ours to lint. -->
+      <!-- JMH's annotation processor generates the benchmark loops. Generated code is not linted. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

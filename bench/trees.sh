@@ -1,8 +1,8 @@
-# Sourced by the scripts that measure this tree beside another commit, each with the nodes and the client of its own jars.
-# Exit codes: 2, git knows no such commit; 3, one of the two cannot be built or measured.
+# Sourced by the scripts that compare this tree with another commit. Each build runs its own nodes and client.
+# Exit codes: 2 if the commit does not exist; 3 if either build cannot be built or measured.
 caller=$PWD
 script=bench/${0##*/}
-cannot() { # WHY
+die() { # MESSAGE
   echo "$script: $1" >&2
   exit 3
 }
@@ -12,10 +12,10 @@ jar=$root/cli/target/quorate.jar
 
 . ../chaos-tests/lab/jdk.sh
 
-# $work/data is for what is measured. However this ends, nodes and the other commit's files go; data stays if there is any, for its logs.
+# $work/data holds the benchmark data. On exit, the nodes are stopped and the worktree is removed. Remaining data is kept for its logs.
 mkdir -p target/compare && work=$(mktemp -d "$PWD/target/compare/run-XXXXXX") && mkdir "$work/data" || exit 3
 port=${BENCH_PORT:-17400}
-tree= # whose nodes run, by `up`
+tree= # the tree whose nodes are running; set by `up`
 finish() {
   trap '' INT TERM HUP
   down
@@ -33,7 +33,7 @@ trap finish EXIT
 trap 'interrupted 130' INT
 trap 'interrupted 143' TERM HUP
 
-# Runs it in a process group of its own: then this shell is the one that is interrupted, and ends the whole of it.
+# Runs a command in its own process group, so that Ctrl-C reaches this shell, which then kills the whole group.
 run() {
   set -m
   "$@" </dev/null &
@@ -45,8 +45,8 @@ run() {
   return "$code"
 }
 
-# This tree, unless nothing was changed since the last build by this function. (The time of the jar does not tell: Maven leaves
-# one as it is whose content would be the same.)
+# Builds this tree if it has changed since this function last built it. The jar's timestamp cannot be used, because Maven does not
+# rewrite a jar whose contents would be unchanged.
 built=target/compare/built
 build_head() {
   [ ! -e "$built" ] || [ ! -e "$jar" ] ||
@@ -55,26 +55,26 @@ build_head() {
   rm -f "$built"
   mkdir -p target/compare && touch target/compare/began &&
     run mvn -q -f ../pom.xml -pl bench -am -DskipTests -Dmaven.test.skip=true -Dformat.skip=true package >&2 &&
-    mv target/compare/began "$built" || cannot "this tree cannot be built, see above"
+    mv target/compare/began "$built" || die "failed to build this tree; see the output above"
 }
 
-# Builds it in $work/commit; its short hash is $commit then.
+# Builds the commit in $work/commit and sets $commit to its short hash.
 build_commit() { # COMMIT
   git rev-parse --git-dir >/dev/null || exit 3
   commit=$(git rev-parse --short --verify --quiet "$1^{commit}") || {
-    echo "$script: git knows no commit \"$1\"" >&2
+    echo "$script: unknown commit \"$1\"" >&2
     exit 2
   }
   echo "$script: building $commit ..." >&2
   git worktree add --quiet --detach "$work/commit" "$commit" >&2 && run "$work/commit/quorate" version >/dev/null ||
-    cannot "$commit cannot be built, see above"
+    die "failed to build $commit; see the output above"
 }
 
-# Three nodes of a tree, one cluster at a time; what `quorate up` says, as JSON, is $work/data/up.
+# Starts a cluster from a tree and saves the JSON output of `quorate up` in $work/data/up. Only one cluster can run at a time.
 up() { # TREE [OPTION...]
   tree=$1
   run "$tree/quorate" up --data "$work/data/nodes" --base-port "$port" -o json "${@:2}" >"$work/data/up" ||
-    cannot "no cluster of $tree: $(cat "$work/data/up")"
+    die "failed to start a cluster from $tree: $(cat "$work/data/up")"
 }
 down() {
   [ -z "$tree" ] || "$tree/quorate" down --wipe --data "$work/data/nodes" >/dev/null

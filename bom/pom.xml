@@ -3,13 +3,13 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- No parent: whoever imports this would get the versions of all libraries that the build uses. -->
+  <!-- This POM has no parent, because importing it would otherwise pin the versions of all libraries that the build uses. -->
   <groupId>io.quorate</groupId>
   <artifactId>quorate-bom</artifactId>
   <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Quorate: versions</name>
-  <description>The versions of what applications use, to be imported</description>
+  <description>Bill of materials for the Quorate artifacts that applications depend on</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-chaos-tests</artifactId>
   <name>Quorate: chaos-tests</name>
-  <description>Real processes, faults, recorded histories, checkers</description>
+  <description>Jepsen-style fault injection tests against real server processes</description>
 
   <dependencies>
     <dependency>
@@ -43,7 +43,7 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
-    <!-- The protocol itself, for calls that must go to one node and no other. -->
+    <!-- The gRPC stubs, for requests that must go to one specific node. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-proto</artifactId>

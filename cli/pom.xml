@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-cli</artifactId>
   <name>Quorate: cli</name>
-  <description>The quorate command line, and the runnable jar</description>
+  <description>The quorate command-line tool and the runnable jar</description>
 
   <dependencies>
     <dependency>
@@ -29,7 +29,7 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>
     </dependency>
-    <!-- kv verify asks each node by itself, which the client does not do. -->
+    <!-- `kv verify` queries each node directly, which the client API does not support. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-proto</artifactId>
@@ -43,12 +43,12 @@
       <artifactId>jackson-core</artifactId>
       <version>${jackson.version}</version>
     </dependency>
-    <!-- shell: line editing, history and completion at a terminal. -->
+    <!-- Line editing, history and completion for `quorate shell`. -->
     <dependency>
       <groupId>org.jline</groupId>
       <artifactId>jline-reader</artifactId>
     </dependency>
-    <!-- doc import: Parquet. -->
+    <!-- Parquet support for `doc import`. -->
     <dependency>
       <groupId>dev.hardwood</groupId>
       <artifactId>hardwood-core</artifactId>
@@ -71,15 +71,15 @@
   </dependencies>
 
   <build>
-    <!-- target/quorate.jar and beside it target/lib: `java -jar` needs nothing else. Not shaded: copying is faster,
-         service files need no merging and each jar stays as signed and licensed. -->
+    <!-- Builds target/quorate.jar and target/lib, which are all that `java -jar` needs. The jar is not shaded: copying is faster,
+         service files need no merging, and each library keeps its signature and license. -->
     <finalName>quorate</finalName>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Written at every build: ./quorate compares its time with those of the sources of all modules. -->
+          <!-- Always rewrite the jar, because ./quorate compares its timestamp with the sources of all modules. -->
           <forceCreation>true</forceCreation>
           <archive>
             <manifest>
@@ -111,7 +111,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Before a jar is packed: JDK 25.0.0 to 25.0.3 run old code from a cache beside a new jar. -->
+      <!-- Deletes old AOT caches before packaging. JDK 25.0.0 to 25.0.3 run stale code from an old cache even if the jar is newer. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
@@ -137,9 +137,9 @@
           </execution>
         </executions>
       </plugin>
-      <!-- target/quorate.aot beside the jar: classes loaded and linked, lambdas made, as a node needs them. It halves what a
-           start costs. Not recorded: profiles, with which the compilers are busy during the whole start.
-           -Dquorate.aot.skip=true leaves it out. -->
+      <!-- Builds target/quorate.aot, an AOT cache of the loaded and linked classes and lambdas that a node needs. It halves the cost
+           of startup. Method profiles are omitted, because they keep the JIT compilers busy throughout startup. Skip this step with
+           -Dquorate.aot.skip=true. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -176,7 +176,7 @@
               </arguments>
             </configuration>
           </execution>
-          <!-- target/commands.aot: the same for short commands, which ./quorate uses. -->
+          <!-- Builds target/commands.aot, the AOT cache that ./quorate uses for short-lived commands. -->
           <execution>
             <id>commands</id>
             <phase>package</phase>
@@ -192,7 +192,7 @@
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/quorate.jar</argument>
                 <argument>io.quorate.cli.local.CommandTraining</argument>
-                <!-- What follows is for the JVM that is recorded. -->
+                <!-- The remaining arguments are for the JVM that performs the training run. -->
                 <argument>@${project.basedir}/commands.options</argument>
                 <argument>-Xlog:aot=error</argument>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/commands.aot</argument>

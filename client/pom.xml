@@ -22,7 +22,7 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-proto</artifactId>
     </dependency>
-    <!-- recordHistory; it has no dependencies of its own. -->
+    <!-- Needed for history recording. This module has no dependencies of its own. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-history</artifactId>
@@ -35,7 +35,7 @@
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
-    <!-- Otherwise gRPC brings the flavour for Android, and applications run with another Guava than our tests. -->
+    <!-- Without this, gRPC pulls in Guava's Android flavor, and applications would run with a different Guava than the tests. -->
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
@@ -58,7 +58,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
-          <!-- The oldest libraries that an application may take the client back to: those of Spring Boot 4.1.0. -->
+          <!-- Tests the client with the oldest supported library versions, which are those of Spring Boot 4.1.0. -->
           <execution>
             <id>oldest-libraries</id>
             <goals>

@@ -10,15 +10,15 @@
   </parent>
   <artifactId>quorate-embedded</artifactId>
   <name>Quorate: embedded</name>
-  <description>A node inside a program, for its tests and for small services</description>
+  <description>Runs a Quorate node inside an application, for tests and small services</description>
 
   <dependencies>
-    <!-- First, as the server has classes that stand before those of Ratis. -->
+    <!-- Must come first, because the server contains classes that shadow classes of Ratis. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-server</artifactId>
       <exclusions>
-        <!-- The program chooses where its log goes. -->
+        <!-- The application chooses its own logging backend. -->
         <exclusion>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
@@ -37,7 +37,7 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- One JVM: tests restart nodes on fixed ports, which a parallel JVM would find free and take. -->
+      <!-- Uses a single JVM, because tests restart nodes on fixed ports that a parallel JVM could take in the meantime. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

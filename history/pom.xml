@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-history</artifactId>
   <name>Quorate: history</name>
-  <description>Records what a program asked of a store and was answered</description>
+  <description>Records the operations and results of a client as a history for consistency checking</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

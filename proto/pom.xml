@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-proto</artifactId>
   <name>Quorate: proto</name>
-  <description>The protocol: .proto files and the stubs generated from them</description>
+  <description>The gRPC protocol definitions and the stubs generated from them</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -37,7 +37,7 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-        <!-- Newest for Maven 3.8: 4.x wants 3.9. -->
+        <!-- The newest version that supports Maven 3.8; 4.x requires Maven 3.9. -->
         <version>3.10.3</version>
         <configuration>
           <sourceDirectories>
@@ -49,7 +49,7 @@
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${grpc.generator.version}</version>
-              <!-- The annotation @Generated would need javax.annotation. -->
+              <!-- Omits @Generated, which would require javax.annotation. -->
               <options>@generated=omit</options>
             </binaryMavenPlugin>
           </binaryMavenPlugins>
@@ -62,7 +62,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Nearly all code here is generated: no lints, no Error Prone. -->
+      <!-- Nearly all code in this module is generated, so lint and Error Prone are disabled. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-ratis-statemachine</artifactId>
   <name>Quorate: ratis-statemachine</name>
-  <description>The engine, apply(state, entry), and its adapter to Ratis</description>
+  <description>The deterministic state machine and its adapter for Apache Ratis</description>
 
   <dependencies>
     <dependency>

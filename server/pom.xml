@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-server</artifactId>
   <name>Quorate: server</name>
-  <description>A node</description>
+  <description>The Quorate server</description>
 
   <dependencies>
     <dependency>
@@ -156,14 +156,14 @@
       <plugin>
         <groupId>io.github.git-commit-id</groupId>
         <artifactId>git-commit-id-maven-plugin</artifactId>
-        <!-- 10.x wants Maven 3.9. -->
+        <!-- Version 10.x requires Maven 3.9. -->
         <version>9.2.0</version>
         <configuration>
           <generateGitPropertiesFile>true</generateGitPropertiesFile>
-          <!-- A source archive builds too, without git.properties. -->
+          <!-- Allows building from a source archive, in which case git.properties is omitted. -->
           <failOnNoGitDirectory>false</failOnNoGitDirectory>
           <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-          <!-- JGit is slower, and writes measurements of the file system into the user's settings. -->
+          <!-- JGit is slower, and it writes file system measurements to the user's configuration. -->
           <useNativeGit>true</useNativeGit>
           <offline>true</offline>
           <includeOnlyProperties>

@@ -10,14 +10,14 @@
   </parent>
   <artifactId>quorate-testkit</artifactId>
   <name>Quorate: testkit</name>
-  <description>A real cluster, and its faults, for the tests of programs that use Quorate</description>
+  <description>Runs a real cluster and injects faults in the tests of applications that use Quorate</description>
 
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client</artifactId>
     </dependency>
-    <!-- Local clusters and the faults of the drills. It brings the server, whose class path the nodes are started with. -->
+    <!-- Provides local clusters and fault injection. It also pulls in the server, which nodes need on their class path. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>

@@ -12,11 +12,11 @@
   <artifactId>quorate-bench-stores</artifactId>
   <packaging>pom</packaging>
   <name>Quorate: bench, other stores</name>
-  <description>What bench/peers compares Quorate with; built by that script only</description>
+  <description>Adapters for the stores that bench/peers compares with Quorate; built only by the benchmark scripts</description>
 
   <modules>
-    <!-- All of Quorate, so that one build has what the stores are compiled against. Not the other way round: a build of
-         Quorate needs nothing of this. -->
+    <!-- Includes Quorate itself, so that one build provides the classes that the adapters compile against. The main build does not
+         depend on these modules. -->
     <module>../..</module>
     <module>etcd-api</module>
     <module>etcd</module>
@@ -28,13 +28,13 @@
   </modules>
 
   <properties>
-    <!-- That their libraries disagree about versions is their affair. -->
+    <!-- Version conflicts among the other stores' libraries are outside this project's control. -->
     <enforcer.skip>true</enforcer.skip>
     <slf4j.version>2.0.20</slf4j.version>
   </properties>
 
   <dependencies>
-    <!-- Without what they depend on: it must not decide about the versions of a store's libraries. -->
+    <!-- Excludes transitive dependencies, so that they do not determine the versions of a store's libraries. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-bench</artifactId>
@@ -72,7 +72,7 @@
   </dependencies>
 
   <build>
-    <!-- Below bench/src, where the check of the format looks; `store` is a property of each module. -->
+    <!-- The sources are under bench/src, where the format check finds them. Each module sets the `store` property. -->
     <sourceDirectory>${project.basedir}/../../src/${store}/java</sourceDirectory>
     <resources>
       <resource>
@@ -80,7 +80,7 @@
       </resource>
     </resources>
     <plugins>
-      <!-- target/lib: the class path of the store, for io.quorate.bench.peers.StoreLoader and for its servers. -->
+      <!-- Copies the store's class path to target/lib, for io.quorate.bench.peers.StoreLoader and the store's servers. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -3,7 +3,8 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- This example is not part of the main build. It imports Spring Boot's dependency versions, which override the client's. -->
+  <!-- This example is not a module of the main build. It imports the dependency versions of spring-boot-starter-parent, which
+       override the client's own. -->
   <groupId>example</groupId>
   <artifactId>quorate-with-spring-boot</artifactId>
   <version>1</version>

@@ -1,5 +1,5 @@
-// search DIMENSION VECTORS QUESTIONS K: reads so many vectors of floats, then the questions, and builds a graph with Quorate's settings.
-// Prints a line for each number of candidates: that number, microseconds of processor time a search, and the K hits of each question.
+// Usage: search DIMENSION VECTORS QUERIES K. Reads the vectors and then the queries as floats from stdin, and builds an HNSW graph with
+// Quorate's parameters. For each candidate count, prints the count, the CPU microseconds per search, and the K hits of every query.
 #include <hnswlib/hnswlib.h>
 
 #include <cstdio>
@@ -9,8 +9,8 @@
 
 int main(int, char **arguments) {
   size_t dimension = std::stoul(arguments[1]), vectors = std::stoul(arguments[2]);
-  size_t questions = std::stoul(arguments[3]), k = std::stoul(arguments[4]);
-  std::vector<float> all((vectors + questions) * dimension);
+  size_t queries = std::stoul(arguments[3]), k = std::stoul(arguments[4]);
+  std::vector<float> all((vectors + queries) * dimension);
   if (fread(all.data(), sizeof(float), all.size(), stdin) != all.size()) return 1;
 
   hnswlib::InnerProductSpace space(dimension);
@@ -21,12 +21,12 @@ int main(int, char **arguments) {
     graph.setEf(candidates);
     std::vector<size_t> hits;
     clock_t began = clock();
-    for (size_t i = 0; i < questions; i++) {
+    for (size_t i = 0; i < queries; i++) {
       for (auto found = graph.searchKnn(&all[(vectors + i) * dimension], k); !found.empty(); found.pop()) {
         hits.push_back(found.top().second);
       }
     }
-    printf("%d %.0f", candidates, 1e6 * (clock() - began) / CLOCKS_PER_SEC / questions);
+    printf("%d %.0f", candidates, 1e6 * (clock() - began) / CLOCKS_PER_SEC / queries);
     for (size_t hit : hits) printf(" %zu", hit);
     puts("");
   }

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-bench-arcadedb</artifactId>
   <name>Quorate: bench, ArcadeDB</name>
-  <description>Its server alone, for bench/search</description>
+  <description>The ArcadeDB server, for bench/search</description>
 
   <properties>
     <store>arcadedb</store>
@@ -21,7 +21,7 @@
       <groupId>com.arcadedb</groupId>
       <artifactId>arcadedb-server</artifactId>
       <version>26.7.2</version>
-      <!-- JavaScript in queries, which is larger than all the rest. -->
+      <!-- Excludes JavaScript query support, which is larger than all other dependencies combined. -->
       <exclusions>
         <exclusion>
           <groupId>org.graalvm.polyglot</groupId>

@@ -16,7 +16,7 @@
   </properties>
 
   <dependencies>
-    <!-- At run time they are those of Quorate's client: one gRPC for both. -->
+    <!-- Provided at run time by the Quorate client, so that both clients use the same gRPC version. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
@@ -36,7 +36,7 @@
 
   <build>
     <plugins>
-      <!-- As in proto/. -->
+      <!-- The same configuration as in the proto module. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
@@ -63,7 +63,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- All code here is generated: no lints, no Error Prone. -->
+      <!-- All code in this module is generated, so lint and Error Prone are disabled. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

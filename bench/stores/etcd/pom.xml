@@ -21,7 +21,7 @@
       <artifactId>quorate-bench-etcd-api</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- At run time they are those of Quorate's client: one gRPC for both. -->
+    <!-- Provided at run time by the Quorate client, so that both clients use the same gRPC version. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>

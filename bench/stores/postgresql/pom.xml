@@ -21,7 +21,7 @@
       <artifactId>postgresql</artifactId>
       <version>42.7.13</version>
     </dependency>
-    <!-- Annotations of the driver, which the compiler looks for. -->
+    <!-- The compiler needs these annotations, which the driver's classes reference. -->
     <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>

@@ -15,7 +15,7 @@
     <store>rheakv</store>
   </properties>
 
-  <!-- As RheaKV has them, instead of Quorate's. -->
+  <!-- Uses RheaKV's versions of these libraries instead of Quorate's. -->
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -37,7 +37,7 @@
       <artifactId>jraft-rheakv-core</artifactId>
       <version>1.3.14</version>
     </dependency>
-    <!-- The log of its servers. -->
+    <!-- The logging backend for the store's servers. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>

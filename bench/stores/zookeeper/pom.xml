@@ -19,7 +19,7 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <!-- 3.9.6 needs packages that are not published. -->
+      <!-- Version 3.9.6 depends on artifacts that are not published. -->
       <version>3.9.5</version>
       <exclusions>
         <exclusion>
@@ -28,7 +28,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Its server needs these two, and its pom calls them provided. -->
+    <!-- The ZooKeeper server needs these two libraries, but its POM declares them as provided. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
@@ -41,7 +41,7 @@
       <version>1.1.10.12</version>
       <scope>runtime</scope>
     </dependency>
-    <!-- The log of its servers. -->
+    <!-- The logging backend for the store's servers. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>

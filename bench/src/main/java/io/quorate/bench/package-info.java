@@ -1,4 +1,4 @@
-/** Micro benchmarks and the load generator. */
+/** Microbenchmarks, and performance comparisons with other commits and other stores. */
 @NullMarked
 package io.quorate.bench;
 

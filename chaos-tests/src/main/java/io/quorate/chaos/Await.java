@@ -4,81 +4,96 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Waiting for a condition, with a deadline that says what was seen instead. */
+/** Polls a condition until a timeout expires, and reports the observed state on failure. */
 public final class Await {
   private static final long POLL_MS = 20;
 
   private Await() {}
 
-  /** A question that may fail; a failure counts as "not yet" and is told if it stays. */
+  /**
+   * A check that may throw. While polling, an exception means that the condition does not hold yet;
+   * the last exception becomes the cause of the timeout error.
+   */
   @FunctionalInterface
-  public interface Question<T> {
-    T ask() throws Exception;
+  public interface Probe<T> {
+    T call() throws Exception;
   }
 
   /**
-   * Returns once {@code condition} holds.
+   * Blocks until {@code condition} holds.
    *
-   * @param state is asked for what to say when it does not
-   * @throws AssertionError at the deadline
+   * @param state supplies a description of the current state for the failure message
+   * @throws AssertionError if the timeout expires
    */
   public static void until(
-      String what, Duration deadline, Question<Boolean> condition, Supplier<String> state) {
+      String description, Duration timeout, Probe<Boolean> condition, Supplier<String> state) {
     value(
-        what,
-        deadline,
-        () -> condition.ask() ? Optional.of(Boolean.TRUE) : Optional.empty(),
+        description,
+        timeout,
+        () -> condition.call() ? Optional.of(Boolean.TRUE) : Optional.empty(),
         state);
   }
 
-  /** As {@link #until}, and answers what was awaited. */
+  /** Polls like {@link #until} until the probe returns a value, and returns that value. */
   public static <T> T value(
-      String what, Duration deadline, Question<Optional<T>> question, Supplier<String> state) {
+      String description, Duration timeout, Probe<Optional<T>> probe, Supplier<String> state) {
     var start = System.nanoTime();
-    Exception last = null;
+    Exception lastFailure = null;
     while (true) {
       try {
-        var answer = question.ask();
-        if (answer.isPresent()) {
-          return answer.get();
+        var result = probe.call();
+        if (result.isPresent()) {
+          return result.get();
         }
-        last = null;
+        lastFailure = null;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new AssertionError("interrupted while waiting for: " + what, e);
+        throw new AssertionError("interrupted while waiting until " + description, e);
       } catch (Exception e) {
-        last = e;
+        lastFailure = e;
       }
-      if (System.nanoTime() - start > deadline.toNanos()) {
+      if (System.nanoTime() - start > timeout.toNanos()) {
         throw new AssertionError(
-            "not within " + deadline.toMillis() + " ms: " + what + "; found: " + state.get(), last);
+            "timed out after "
+                + timeout.toMillis()
+                + " ms waiting until "
+                + description
+                + "; state: "
+                + state.get(),
+            lastFailure);
       }
       pause();
     }
   }
 
   /**
-   * Watches that {@code condition} holds all the time.
+   * Verifies that {@code condition} holds throughout {@code period}.
    *
-   * @throws AssertionError as soon as it does not
+   * @throws AssertionError as soon as the condition is false
    */
   public static void during(
-      String what, Duration period, Question<Boolean> condition, Supplier<String> state) {
+      String description, Duration period, Probe<Boolean> condition, Supplier<String> state) {
     var start = System.nanoTime();
     while (System.nanoTime() - start < period.toNanos()) {
       try {
-        if (!condition.ask()) {
+        if (!condition.call()) {
           throw new AssertionError(
-              "not for " + period.toMillis() + " ms: " + what + "; found: " + state.get());
+              "condition did not hold for "
+                  + period.toMillis()
+                  + " ms: "
+                  + description
+                  + "; state: "
+                  + state.get());
         }
       } catch (Exception e) {
-        throw new AssertionError("cannot tell: " + what + "; found: " + state.get(), e);
+        throw new AssertionError(
+            "cannot evaluate condition: " + description + "; state: " + state.get(), e);
       }
       pause();
     }
   }
 
-  /** A moment between two looks. */
+  /** Sleeps for one polling interval. */
   public static void pause() {
     try {
       Thread.sleep(POLL_MS);

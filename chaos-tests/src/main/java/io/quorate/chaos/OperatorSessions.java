@@ -5,24 +5,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Random sessions of an operator who makes mistakes: {@code chaos-tests/lab/operators [--sessions
- * 40] [--seed N] [--length 8] [--steps a,b]}. Session {@code i} has the seed {@code N + i}. Goes on
- * after a failure, and tells all of them in the end.
+ * Runs random sessions that simulate operator mistakes: {@code chaos-tests/lab/operators
+ * [--sessions 40] [--seed N] [--length 8] [--steps a,b]}. Session {@code i} uses the seed {@code N
+ * + i}. The run continues after a failed session and lists all failures at the end.
  */
 public final class OperatorSessions {
-  private static final List<String> KNOWN = List.of("--sessions", "--seed", "--length", "--steps");
+  private static final List<String> OPTIONS =
+      List.of("--sessions", "--seed", "--length", "--steps");
 
   private OperatorSessions() {}
 
-  /** Status 1 when a session failed, 2 for wrong arguments. */
+  /** Exits with status 1 if a session failed, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) {
-    var options = Arguments.read(arguments, KNOWN);
+    var options = Arguments.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(Seed.value())));
     var sessions = Integer.parseInt(options.getOrDefault("--sessions", "40"));
     var length = Integer.parseInt(options.getOrDefault("--length", "8"));
     var failures = new ArrayList<String>();
     for (var i = 0; i < sessions; i++) {
-      var session = OperatorSession.drawn(seed + i, length);
+      var session = OperatorSession.random(seed + i, length);
       if (options.containsKey("--steps")) {
         session = session.with(List.of(options.get("--steps").split(",")));
       }

@@ -3,7 +3,7 @@ package io.quorate.chaos;
 import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 
-/** What the tests tell the reader of the build: measurements, seeds, skipped parts. */
+/** Prints test progress to the build output, such as measurements, seeds and skipped checks. */
 public final class Report {
   private Report() {}
 

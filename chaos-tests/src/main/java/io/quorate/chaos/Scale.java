@@ -1,6 +1,8 @@
 package io.quorate.chaos;
 
-/** How much a test does: little in every build, all of it with {@code -Dquorate.full=true}. */
+/**
+ * Selects test sizes: small counts by default, and full counts with {@code -Dquorate.full=true}.
+ */
 public final class Scale {
   private static final boolean FULL = Boolean.getBoolean("quorate.full");
 
@@ -10,11 +12,11 @@ public final class Scale {
     return FULL;
   }
 
-  public static int of(int usual, int full) {
-    return FULL ? full : usual;
+  public static int of(int reduced, int full) {
+    return FULL ? full : reduced;
   }
 
-  public static long of(long usual, long full) {
-    return FULL ? full : usual;
+  public static long of(long reduced, long full) {
+    return FULL ? full : reduced;
   }
 }

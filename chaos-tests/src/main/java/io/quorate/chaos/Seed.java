@@ -2,20 +2,26 @@ package io.quorate.chaos;
 
 import java.util.SplittableRandom;
 
-/** The seed of every random choice: printed, and set again with {@code -Dquorate.seed=N}. */
+/**
+ * The seed of all random choices in the tests. The tests print the seed, and {@code
+ * -Dquorate.seed=N} reproduces it.
+ */
 public final class Seed {
   private static final long VALUE = Long.getLong("quorate.seed", System.nanoTime() & 0xFFFF_FFFFL);
 
   private Seed() {}
 
-  /** For what derives generators of its own. */
+  /** Returns the seed, for callers that derive their own random generators. */
   public static long value() {
     return VALUE;
   }
 
-  /** A generator for the test {@code name}, the same for the same seed whatever else runs. */
+  /**
+   * Returns a random generator for the test {@code name}. Its sequence depends only on the seed and
+   * the name, not on which other tests run.
+   */
   public static SplittableRandom random(String name) {
-    Report.line("%s: seed %d (repeat with -Dquorate.seed=%d)", name, VALUE, VALUE);
+    Report.line("%s: seed %d (reproduce with -Dquorate.seed=%d)", name, VALUE, VALUE);
     return new SplittableRandom(VALUE * 31 + name.hashCode());
   }
 }

@@ -19,23 +19,27 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Random workloads under random nemeses for as long as asked, until the first violation, whose
- * folder is kept: {@code chaos-tests/lab/soak --hours 2 [--seed N] [--workloads a,b] [--nemeses
- * c,d+e] [--nodes 3] [--preset ci]}. What is named is taken instead of drawn. Nemeses are drawn
- * without replacement, so that all have struck after some eight rounds. What repeats a round is
- * printed with it.
+ * Runs random workloads under random nemeses until the time limit or the first violation: {@code
+ * chaos-tests/lab/soak --hours 2 [--seed N] [--workloads a,b] [--nemeses c,d+e] [--nodes 3]
+ * [--preset ci]}. The directory of a failed round is kept.
+ *
+ * <p>Workloads and nemeses that are named on the command line replace the random choice. Nemeses
+ * are sampled without replacement, so all of them have run after about eight rounds. Each round
+ * prints the arguments that reproduce it.
  */
 public final class Soak {
-  private static final int NEMESES = 6;
-  private static final int WORKLOADS = 3;
+  private static final int NEMESES_PER_ROUND = 6;
+  private static final int WORKLOADS_PER_ROUND = 3;
 
-  /** Of so many rounds one is on disks of their own: they are few on a machine, and slow. */
+  /** One in this many rounds runs on loop devices, which are slow and limited in number. */
   private static final int ROUNDS_PER_DISK_ROUND = 4;
 
-  /** Drawn for such a round beside those of disks, so that both may strike at once. */
-  private static final int BESIDE_DISKS = 3;
+  /**
+   * The number of non-disk nemeses added to a disk round, so that both kinds of fault can overlap.
+   */
+  private static final int EXTRA_NEMESES_PER_DISK_ROUND = 3;
 
-  private static final List<String> KNOWN =
+  private static final List<String> OPTIONS =
       List.of(
           "--hours",
           "--seed",
@@ -47,20 +51,20 @@ public final class Soak {
           "--nemeses");
 
   private final Map<String, String> options;
-  private final Map<String, Integer> strikes = new TreeMap<>();
-  private final Map<String, Integer> judged = new TreeMap<>();
+  private final Map<String, Integer> faultCounts = new TreeMap<>();
+  private final Map<String, Integer> checkedOperations = new TreeMap<>();
 
   private Soak(Map<String, String> options) {
     this.options = options;
   }
 
-  /** Status 1 when a round failed, 2 for wrong arguments. */
+  /** Exits with status 1 if a round failed, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) throws Exception {
     if (List.of(arguments).equals(List.of("--help"))) {
-      System.out.println("soak takes " + String.join(", ", KNOWN) + ", each with a value");
+      System.out.println("Options, each of which requires a value: " + String.join(", ", OPTIONS));
       return;
     }
-    System.exit(new Soak(Arguments.read(arguments, KNOWN)).run() ? 0 : 1);
+    System.exit(new Soak(Arguments.parse(arguments, OPTIONS)).run() ? 0 : 1);
   }
 
   private boolean run() throws Exception {
@@ -70,10 +74,10 @@ public final class Soak {
     var first = (int) number("--first", "0");
     var rounds = (int) number("--rounds", Integer.toString(Integer.MAX_VALUE));
     Nemeses.all().stream()
-        .filter(nemesis -> nemesis.means().missing().isPresent())
+        .filter(nemesis -> nemesis.mechanism().missing().isPresent())
         .forEach(
             nemesis ->
-                Report.line("NOT TESTED: %s, because: %s", nemesis, nemesis.means().missing()));
+                Report.line("NOT TESTED: %s; reason: %s", nemesis, nemesis.mechanism().missing()));
     for (var round = first;
         round - first < rounds && System.nanoTime() - begin < limit.toNanos();
         round++) {
@@ -83,34 +87,35 @@ public final class Soak {
         count(scenario, scenario.run());
       } catch (Exception | AssertionError e) {
         e.printStackTrace();
-        Report.line("round %d FAILED, seed %d: %s", round, seed, scenario.folder());
+        Report.line("round %d FAILED, seed %d: %s", round, seed, scenario.directory());
         return false;
       }
       var hours = (System.nanoTime() - begin) / 3.6e12;
       Report.line(
-          "%d rounds, %.2f h, no violation; operations %s; strikes %s; not yet struck: %s",
-          round + 1 - first, hours, judged, strikes, neverStruck());
+          "%d rounds, %.2f h, no violation; operations %s; faults injected %s; nemeses not yet run:"
+              + " %s",
+          round + 1 - first, hours, checkedOperations, faultCounts, unusedNemeses());
     }
     return true;
   }
 
-  private List<String> neverStruck() {
+  private List<String> unusedNemeses() {
     return Nemeses.all().stream()
         .map(Nemesis::name)
-        .filter(name -> !strikes.containsKey(name))
+        .filter(name -> !faultCounts.containsKey(name))
         .toList();
   }
 
-  private double number(String option, String otherwise) {
-    return Double.parseDouble(options.getOrDefault(option, otherwise));
+  private double number(String option, String defaultValue) {
+    return Double.parseDouble(options.getOrDefault(option, defaultValue));
   }
 
-  private void count(Scenario scenario, List<WorkloadResult> judgements) {
-    scenario.acts().stream()
-        .flatMap(act -> act.nemeses().stream())
-        .forEach(nemesis -> strikes.merge(nemesis.name(), 1, Integer::sum));
-    judgements.forEach(
-        judgement -> judged.merge(judgement.workload(), judgement.operations(), Integer::sum));
+  private void count(Scenario scenario, List<WorkloadResult> results) {
+    scenario.phases().stream()
+        .flatMap(phase -> phase.nemeses().stream())
+        .forEach(nemesis -> faultCounts.merge(nemesis.name(), 1, Integer::sum));
+    results.forEach(
+        result -> checkedOperations.merge(result.workload(), result.operations(), Integer::sum));
   }
 
   private Scenario scenario(long seed, int round) {
@@ -121,8 +126,8 @@ public final class Soak {
         nodes,
         seed + round,
         workloads(random),
-        acts(seed, round, nodes, random),
-        Scenario.ENOUGH,
+        phases(seed, round, nodes, random),
+        Scenario.DEFAULT_MIN_OPERATIONS,
         ServerProgram.RELEASED,
         Map.of("preset", options.getOrDefault("--preset", "ci")));
   }
@@ -131,48 +136,52 @@ public final class Soak {
     var named = options.get("--workloads");
     return named != null
         ? Arrays.stream(named.split(",")).map(Workloads::named).toList()
-        : FaultPhase.shuffled(Workloads.all(), random).subList(0, WORKLOADS);
+        : FaultPhase.shuffled(Workloads.all(), random).subList(0, WORKLOADS_PER_ROUND);
   }
 
-  private List<FaultPhase> acts(long seed, int round, int nodes, SplittableRandom random) {
+  private List<FaultPhase> phases(long seed, int round, int nodes, SplittableRandom random) {
     var named = options.get("--nemeses");
     if (named != null) {
-      return Arrays.stream(named.split(",")).map(Soak::act).toList();
+      return Arrays.stream(named.split(",")).map(Soak::phase).toList();
     }
     var onDisks = round % ROUNDS_PER_DISK_ROUND == ROUNDS_PER_DISK_ROUND - 1;
     var diskRounds = round / ROUNDS_PER_DISK_ROUND;
-    var struck =
-        new ArrayList<>(drawn(of(onDisks), seed, onDisks ? diskRounds : round - diskRounds));
+    var selected =
+        new ArrayList<>(
+            sample(availableNemeses(onDisks), seed, onDisks ? diskRounds : round - diskRounds));
     if (onDisks) {
-      // Not of networks: their nodes' namespaces would hold on to a disk that is unmounted.
-      FaultPhase.shuffled(of(false), random).stream()
-          .filter(nemesis -> nemesis.means().family() != FaultMechanism.NETWORK)
-          .limit(BESIDE_DISKS)
-          .forEach(struck::add);
+      // Exclude network faults: the nodes' namespaces would keep an unmounted disk in use.
+      FaultPhase.shuffled(availableNemeses(false), random).stream()
+          .filter(nemesis -> nemesis.mechanism().family() != FaultMechanism.NETWORK)
+          .limit(EXTRA_NEMESES_PER_DISK_ROUND)
+          .forEach(selected::add);
     }
-    return FaultPhase.composed(struck, nodes, random);
+    return FaultPhase.composed(selected, nodes, random);
   }
 
-  private static List<Nemesis> of(boolean disks) {
+  private static List<Nemesis> availableNemeses(boolean disks) {
     return Nemeses.all().stream()
-        .filter(nemesis -> nemesis.means().missing().isEmpty())
-        .filter(nemesis -> (nemesis.means().family() == FaultMechanism.DISK) == disks)
+        .filter(nemesis -> nemesis.mechanism().missing().isEmpty())
+        .filter(nemesis -> (nemesis.mechanism().family() == FaultMechanism.DISK) == disks)
         .toList();
   }
 
-  private static FaultPhase act(String names) {
+  private static FaultPhase phase(String names) {
     return new FaultPhase(Arrays.stream(names.split("\\+")).map(Nemeses::named).toList());
   }
 
-  /** The next few of all, which are shuffled anew whenever all were drawn. */
-  private static List<Nemesis> drawn(List<Nemesis> all, long seed, int round) {
-    var drawn = new LinkedHashSet<Nemesis>();
-    for (var i = 0; i < NEMESES; i++) {
-      var number = round * NEMESES + i;
-      var lap = number / all.size();
-      drawn.add(
-          FaultPhase.shuffled(all, new SplittableRandom(seed + lap)).get(number % all.size()));
+  /**
+   * Returns the nemeses for a round, sampled without replacement. The list is reshuffled after each
+   * complete pass.
+   */
+  private static List<Nemesis> sample(List<Nemesis> all, long seed, int round) {
+    var sampled = new LinkedHashSet<Nemesis>();
+    for (var i = 0; i < NEMESES_PER_ROUND; i++) {
+      var number = round * NEMESES_PER_ROUND + i;
+      var pass = number / all.size();
+      sampled.add(
+          FaultPhase.shuffled(all, new SplittableRandom(seed + pass)).get(number % all.size()));
     }
-    return List.copyOf(drawn);
+    return List.copyOf(sampled);
   }
 }

@@ -13,26 +13,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Three nodes of an earlier build become nodes of this one, one after the other and the leader
- * last, while clients write: {@code chaos-tests/lab/upgrade COMMIT}. Fails when a write that was
- * acknowledged is missing, the states differ, or a member that was removed is back.
+ * Performs a rolling upgrade of three nodes from an earlier build to this build while clients
+ * write: {@code chaos-tests/lab/upgrade COMMIT}. The leader is upgraded last. The test fails if an
+ * acknowledged write is lost, the nodes' states diverge, or a removed member reappears.
  */
 public final class Upgrade {
   private static final int WRITERS = 16;
-  private static final int WRITES_BETWEEN = 500;
+  private static final int WRITES_PER_STEP = 500;
 
   private Upgrade() {}
 
-  /** Takes the jar of the earlier build. */
+  /** Runs the upgrade. The only argument is the path of the earlier build's jar. */
   public static void main(String[] arguments) throws Exception {
     Cluster.named("upgrade")
         .preset("lan")
         .laterNodes(1)
         .program(ServerProgram.of(Path.of(arguments[0])))
-        .run(Upgrade::one);
+        .run(Upgrade::upgrade);
   }
 
-  private static void one(Cluster cluster) {
+  private static void upgrade(Cluster cluster) {
     var removed = cluster.node(4);
     removed.start();
     cluster.awaitAllServing();
@@ -40,16 +40,16 @@ public final class Upgrade {
     cluster.client().admin().removeNode(removed.name(), true);
     var load = Load.start(cluster.client(), WRITERS);
     try (load) {
-      load.awaitAcknowledged(WRITES_BETWEEN);
+      load.awaitAcknowledged(WRITES_PER_STEP);
       var order = new ArrayList<ClusterNode>(cluster.followers());
       order.remove(removed);
       order.add(cluster.leader());
       for (var node : order) {
         node.terminate();
-        node.runs(ServerProgram.RELEASED);
+        node.setProgram(ServerProgram.RELEASED);
         node.start();
         cluster.awaitAllServing();
-        load.awaitAcknowledged(WRITES_BETWEEN);
+        load.awaitAcknowledged(WRITES_PER_STEP);
         Report.line("upgrade: %s runs this build; %s", node, load.ledger());
       }
     }
@@ -57,14 +57,18 @@ public final class Upgrade {
     documents.create(CollectionOptions.vectors(1, DistanceMetric.DOT));
     documents.insert("a", new float[] {1}, Map.of());
     if (documents.search(new float[] {1}, 1).hits().isEmpty()) {
-      throw new AssertionError("a document is not found after the upgrade");
+      throw new AssertionError(
+          "search did not find a document that was inserted after the upgrade");
     }
     load.verify(cluster);
     var members =
         cluster.client().admin().status().nodes().stream().map(NodeStatus::id).sorted().toList();
     if (!members.equals(List.of("n1", "n2", "n3"))) {
-      throw new AssertionError("the members after the upgrade are " + members);
+      throw new AssertionError(
+          "expected members n1, n2, n3 after the upgrade, but found " + members);
     }
-    Report.line("upgrade: longest time without a write %d ms", load.silence().longest().toMillis());
+    Report.line(
+        "upgrade: writes were unavailable for at most %d ms",
+        load.longestGap().longest().toMillis());
   }
 }

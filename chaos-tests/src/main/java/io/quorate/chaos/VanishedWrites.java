@@ -28,27 +28,33 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * A primary whose replicas are frozen goes on for a moment, while some write and others read at
- * every level or are refused by conditions; then it is gone for good. Whatever anybody was shown or
- * told must be in the log of a replica. {@code chaos-tests/lab/vanished-writes [--rounds 100]
- * [--seed N] [--mode semi-sync]}; in mode async much of it is not.
+ * Checks that no client observes a write that is lost with the primary: {@code
+ * chaos-tests/lab/vanished-writes [--rounds 100] [--seed N] [--mode semi-sync]}.
+ *
+ * <p>The test pauses both replicas, lets the primary run briefly, and then kills it permanently.
+ * Meanwhile, clients write, read at every consistency level, and send conditional writes that fail.
+ * Every write that a client observed in any of these ways must be in the log of a replica. In async
+ * mode, many such writes are lost.
  */
 public final class VanishedWrites {
-  private static final List<String> KNOWN = List.of("--rounds", "--seed", "--mode");
+  private static final List<String> OPTIONS = List.of("--rounds", "--seed", "--mode");
 
-  /** Every key and every value is one of these, and is written once. */
+  /**
+   * Matches the unique token that identifies a write. Each token is written once, as a key or a
+   * value.
+   */
   private static final Pattern TOKEN = Pattern.compile("<\\d+\\.\\d+>");
 
   private static final int WRITERS = 4;
   private static final int IN_FLIGHT = 32;
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
-  private static final Bytes NOTHING = Bytes.utf8("");
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Bytes EMPTY_VALUE = Bytes.utf8("");
 
   private final SplittableRandom random;
   private final String mode;
   private final Set<String> seen = ConcurrentHashMap.newKeySet();
   private final AtomicReference<String> lastKey = new AtomicReference<>("<0.0>");
-  private volatile boolean over;
+  private volatile boolean stopped;
   private volatile String lastFailure = "none";
 
   private VanishedWrites(long seed, String mode) {
@@ -57,29 +63,29 @@ public final class VanishedWrites {
   }
 
   /**
-   * What one round showed.
+   * The result of one round.
    *
-   * @param seen how many writes somebody was shown or told of
-   * @param vanished those of them that no replica has; sorted
+   * @param seen the number of writes that a client observed
+   * @param vanished the observed writes that no replica has stored, in sorted order
    */
   public record Outcome(int seen, List<String> vanished) {}
 
   /**
-   * One round, with a cluster of its own.
+   * Runs one round on a new cluster.
    *
-   * @param mode async, semi-sync or sync
+   * @param mode the replication mode: async, semi-sync or sync
    */
   public static Outcome round(long seed, String mode) throws Exception {
-    return new VanishedWrites(seed, mode).play();
+    return new VanishedWrites(seed, mode).run();
   }
 
-  private Outcome play() throws Exception {
+  private Outcome run() throws Exception {
     var cluster = Cluster.named("vanished-writes").primary(mode).start();
     try {
-      useUntilThePrimaryIsGone(cluster);
-      var kept = kept(cluster);
+      runLoadAndKillPrimary(cluster);
+      var replicated = replicatedTokens(cluster);
       var vanished = new TreeSet<>(seen);
-      vanished.removeAll(kept);
+      vanished.removeAll(replicated);
       ClusterBuilder.discard(cluster);
       return new Outcome(seen.size(), List.copyOf(vanished));
     } catch (Exception | Error e) {
@@ -88,7 +94,7 @@ public final class VanishedWrites {
     }
   }
 
-  private void useUntilThePrimaryIsGone(Cluster cluster) throws InterruptedException {
+  private void runLoadAndKillPrimary(Cluster cluster) throws InterruptedException {
     var primary = cluster.node(1);
     var clients = new ArrayList<QuorateClient>();
     var threads = new ArrayList<Thread>();
@@ -97,7 +103,7 @@ public final class VanishedWrites {
           QuorateClient.builder()
               .endpoints(node.address())
               .discover(false)
-              .timeout(PATIENCE)
+              .timeout(TIMEOUT)
               .build();
       clients.add(client);
       threads.add(repeat(() -> read(client.kv().async().withConsistency(Consistency.EVENTUAL))));
@@ -111,18 +117,18 @@ public final class VanishedWrites {
       threads.add(write(atPrimary, writer));
     }
     awaitSeen(200);
-    rest(0, 500);
+    sleepRandomly(0, 500);
     var replicas = random.nextBoolean() ? List.of(2, 3) : List.of(3, 2);
     for (var replica : replicas) {
       cluster.node(replica).pause();
-      rest(0, 20);
+      sleepRandomly(0, 20);
     }
     if (mode.equals("async")) {
       awaitSeen(seen.size() + 100);
     }
-    rest(20, 500);
+    sleepRandomly(20, 500);
     primary.kill();
-    over = true;
+    stopped = true;
     clients.forEach(QuorateClient::close);
     for (var thread : threads) {
       thread.join();
@@ -131,46 +137,49 @@ public final class VanishedWrites {
 
   private void awaitSeen(int writes) {
     Await.until(
-        writes + " writes are seen",
-        Cluster.SOON,
+        writes + " writes are observed",
+        Cluster.TIMEOUT,
         () -> seen.size() >= writes,
-        () -> seen.size() + " are; the last failure: " + lastFailure);
+        () -> seen.size() + " observed; last failure: " + lastFailure);
   }
 
-  private void rest(int leastMs, int mostMs) throws InterruptedException {
-    Thread.sleep(random.nextInt(leastMs, mostMs));
+  private void sleepRandomly(int minMs, int maxMs) throws InterruptedException {
+    Thread.sleep(random.nextInt(minMs, maxMs));
   }
 
   private Thread repeat(Supplier<CompletableFuture<?>> call) {
     return Thread.ofVirtual()
         .start(
             () -> {
-              while (!over) {
+              while (!stopped) {
                 call.get().exceptionally(failure -> null).join();
               }
             });
   }
 
-  /** Two writes each time: a key that everybody reads, and one that comes into being. */
+  /**
+   * Starts a writer that alternates between creating a new key and updating a key that all readers
+   * read.
+   */
   private Thread write(AsyncKv kv, int writer) {
     return Thread.ofVirtual()
         .start(
             () -> {
-              var free = new Semaphore(IN_FLIGHT);
-              for (var number = 1; !over; number++) {
+              var permits = new Semaphore(IN_FLIGHT);
+              for (var number = 1; !stopped; number++) {
                 var token = "<%d.%d>".formatted(writer, number);
-                free.acquireUninterruptibly();
+                permits.acquireUninterruptibly();
                 var put =
                     number % 2 == 0
                         ? kv.put("shared/" + writer, token)
-                        : kv.put(Bytes.utf8(token), NOTHING, PutOptions.defaults().ifAbsent());
+                        : kv.put(Bytes.utf8(token), EMPTY_VALUE, PutOptions.defaults().ifAbsent());
                 if (number % 2 == 1) {
                   lastKey.set(token);
                 }
                 var _ =
                     put.whenComplete(
                         (done, failure) -> {
-                          free.release();
+                          permits.release();
                           if (failure == null) {
                             seen.add(token);
                           } else {
@@ -186,10 +195,15 @@ public final class VanishedWrites {
     return kv.multiGet(keys)
         .thenAccept(
             found ->
-                found.kvs().forEach(one -> one.ifPresent(each -> seen.add(each.value().utf8()))));
+                found
+                    .kvs()
+                    .forEach(entry -> entry.ifPresent(pair -> seen.add(pair.value().utf8()))));
   }
 
-  /** Whoever is refused knows that the key exists. */
+  /**
+   * Sends a put-if-absent for the newest key. A failed precondition reveals that the key exists, so
+   * it counts as an observation.
+   */
   private CompletableFuture<?> probe(AsyncKv kv) {
     var key = lastKey.get();
     return kv.put(Bytes.utf8(key), Bytes.utf8("probe"), PutOptions.defaults().ifAbsent())
@@ -204,18 +218,21 @@ public final class VanishedWrites {
             });
   }
 
-  /** What the logs of the replicas have, not what was on its way to them. */
-  private static Set<String> kept(Cluster cluster) throws IOException {
+  /**
+   * Returns the tokens in the replicas' logs. Kills the replicas first, so that entries still in
+   * flight do not count.
+   */
+  private static Set<String> replicatedTokens(Cluster cluster) throws IOException {
     var replicas = List.of(cluster.node(2), cluster.node(3));
     replicas.forEach(ClusterNode::kill);
-    var kept = new TreeSet<String>();
+    var replicated = new TreeSet<String>();
     for (var replica : replicas) {
       for (var file : logFiles(replica.group())) {
         var text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        TOKEN.matcher(text).results().forEach(token -> kept.add(token.group()));
+        TOKEN.matcher(text).results().forEach(token -> replicated.add(token.group()));
       }
     }
-    return kept;
+    return replicated;
   }
 
   private static List<Path> logFiles(Path group) throws IOException {
@@ -224,23 +241,23 @@ public final class VanishedWrites {
     }
   }
 
-  /** Status 1 when something had vanished, 2 for wrong arguments. */
+  /** Exits with status 1 if an observed write was lost, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) throws Exception {
-    var options = Arguments.read(arguments, KNOWN);
+    var options = Arguments.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(Seed.value())));
     var rounds = Integer.parseInt(options.getOrDefault("--rounds", "100"));
-    var bad = 0;
+    var failedRounds = 0;
     for (var i = 0; i < rounds; i++) {
       var outcome = round(seed + i, options.getOrDefault("--mode", "semi-sync"));
       Report.line(
-          "--seed %d: %d writes were seen, %d of them vanished %s",
+          "--seed %d: %d writes observed, %d of them lost %s",
           seed + i,
           outcome.seen(),
           outcome.vanished().size(),
           outcome.vanished().stream().limit(5).toList());
-      bad += outcome.vanished().isEmpty() ? 0 : 1;
+      failedRounds += outcome.vanished().isEmpty() ? 0 : 1;
     }
-    Report.line("%d rounds, in %d of them something vanished that was seen", rounds, bad);
-    System.exit(bad == 0 ? 0 : 1);
+    Report.line("%d rounds, %d of which lost an observed write", rounds, failedRounds);
+    System.exit(failedRounds == 0 ? 0 : 1);
   }
 }

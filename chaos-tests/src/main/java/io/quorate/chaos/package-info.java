@@ -1,22 +1,23 @@
 /**
- * Acceptance tests against real server processes: what a failure does to a cluster, shown.
+ * Acceptance tests that inject faults into clusters of real server processes.
  *
- * <p>A test composes three things: a {@link io.quorate.chaos.cluster.Cluster} of processes on this
- * machine; a workload that records what was acknowledged ({@code load}); faults that strike while
- * it runs ({@code fault}). Then it checks: nothing acknowledged is missing, nothing refused is
- * there, every node holds the same state, no node logged an error.
+ * <p>A test combines a {@link io.quorate.chaos.cluster.Cluster} of local processes, a load that
+ * records acknowledged writes (package {@code load}), and faults that are injected while the load
+ * runs (package {@code fault}). It then checks that no acknowledged write is lost, no rejected
+ * write is applied, all nodes have the same state, and no node logged an error.
  *
- * <p>Tests of one thing each are written out so. Beside them stands what composes at random: any
- * {@link io.quorate.chaos.workload.Workload} under any {@link io.quorate.chaos.nemesis.Nemesis},
- * judged by the checkers of {@code io.quorate.checker}, in a {@link
- * io.quorate.chaos.scenario.Scenario}; for hours with {@link io.quorate.chaos.Soak}.
+ * <p>Tests of a single behavior are written by hand in this way. In addition, a {@link
+ * io.quorate.chaos.scenario.Scenario} runs any {@link io.quorate.chaos.workload.Workload} under any
+ * {@link io.quorate.chaos.nemesis.Nemesis} and passes the history to the checkers in {@code
+ * io.quorate.checker}, in the style of Jepsen. {@link io.quorate.chaos.Soak} runs random scenarios
+ * for hours.
  *
- * <p>The JVM of the tests runs in a network, mount and process namespace of its own where that is
- * allowed (lab/bin/java): no port is taken by anybody else, no packet can leave, and nothing
- * outlives the tests. Faults that need root ask {@link io.quorate.chaos.fault.Privileges}.
+ * <p>Where permitted, the test JVM runs in private network, mount and PID namespaces ({@code
+ * lab/bin/java}), so all ports are free, no packet leaves the machine, and no process outlives the
+ * tests. Faults that need root check {@link io.quorate.chaos.fault.Privileges} first.
  *
- * <p>{@code -Dquorate.full=true} runs the full counts, {@code -Dquorate.seed=N} repeats the choices
- * of an earlier run; timing on a shared machine does not repeat.
+ * <p>{@code -Dquorate.full=true} selects the full iteration counts. {@code -Dquorate.seed=N}
+ * reproduces the random choices of an earlier run, but not its timing on a shared machine.
  */
 @NullMarked
 package io.quorate.chaos;

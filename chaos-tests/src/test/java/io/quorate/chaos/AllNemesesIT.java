@@ -69,7 +69,7 @@ class AllNemesesIT {
   private static void run(String name, List<Workload> workloads, String... nemeses)
       throws Exception {
     var faults = Stream.of(nemeses).map(Nemeses::named).toList();
-    faults.forEach(fault -> Privileged.require(fault.toString(), fault.means().missing()));
+    faults.forEach(fault -> Privileged.require(fault.toString(), fault.mechanism().missing()));
     var random = Seed.random(name);
     var phases = FaultPhase.composed(FaultPhase.shuffled(faults, random), NODES, random);
     new Scenario(name, NODES, Seed.value(), workloads, phases).run();

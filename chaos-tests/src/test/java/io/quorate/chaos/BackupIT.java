@@ -48,8 +48,8 @@ class BackupIT {
   }
 
   private void loseAllNodesAndRestore(Cluster cluster) throws Exception {
-    var repository = cluster.folder().resolve("backups");
-    var quorate = new CommandLine(cluster.folder());
+    var repository = cluster.directory().resolve("backups");
+    var quorate = new CommandLine(cluster.directory());
     try (var oldClient = cluster.clientBuilder().build();
         var load = Load.start(oldClient, WRITERS, 256)) {
       for (var round = 0; round < ROUNDS; round++) {
@@ -73,7 +73,7 @@ class BackupIT {
       var restored = quorate.run(restore(repository, first)).expect(0).json();
       assertEquals(last.get("digest"), restored.get("digest"));
       cluster.nodes().forEach(ClusterNode::start);
-      cluster.metAnew().awaitAllServing(START_TIMEOUT);
+      cluster.recreateClient().awaitAllServing(START_TIMEOUT);
       load.verify(cluster);
       assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k"));
       Report.line("restored %d backups; final restore %s: %s", all.size(), restored, load.ledger());
@@ -86,11 +86,11 @@ class BackupIT {
    */
   private static void killDuringBackup(
       CommandLine quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
-    var out = cluster.folder().resolve("interrupted").toFile();
+    var out = cluster.directory().resolve("interrupted").toFile();
     var backup = quorate.start(out, out, create(cluster, repository, source));
     Await.until(
         source + " is being backed up",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> isBeingBackedUp(source) || !backup.isAlive(),
         cluster::describe);
     source.kill();
@@ -111,7 +111,7 @@ class BackupIT {
    */
   private static void assertRestorable(Cluster cluster, Path repository, JsonNode backup)
       throws IOException {
-    var directory = cluster.folder().resolve("restored");
+    var directory = cluster.directory().resolve("restored");
     var restored =
         InProcessCli.run(
                 restore(

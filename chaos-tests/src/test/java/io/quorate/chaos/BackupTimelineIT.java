@@ -132,11 +132,11 @@ class BackupTimelineIT {
     return backup("list", "-o=json").expect(0).json();
   }
 
-  private static String id(CommandLine.Ended command) {
+  private static String id(CommandLine.Result command) {
     return command.expect(0).json().get("id").asText();
   }
 
-  private CommandLine.Ended backup(String subcommand, String... options) {
+  private CommandLine.Result backup(String subcommand, String... options) {
     var command = Stream.of("backup", subcommand, repository(), endpoints(), "--timeout=60s");
     return InProcessCli.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }

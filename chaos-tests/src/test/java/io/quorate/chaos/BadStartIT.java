@@ -86,7 +86,7 @@ class BadStartIT {
               try (var load = Load.start(cluster.client(), 4, 64 << 10)) {
                 Await.until(
                     "the log is purged",
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () -> cluster.status(node).logStartIndex() > 1,
                     () -> load.ledger() + "; " + cluster.describe());
               }
@@ -98,7 +98,7 @@ class BadStartIT {
 
               node.wipe();
               node.start();
-              cluster.metAnew().awaitAllServing();
+              cluster.recreateClient().awaitAllServing();
             });
   }
 

@@ -38,7 +38,7 @@ class ClusterControlIT {
     assertValue("killed", "before");
     put("killed", "after");
     cluster.start(killed);
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertValue("killed", "after");
   }
 
@@ -63,7 +63,7 @@ class ClusterControlIT {
           () -> cluster.partition(cutOff).fromAll(),
           "only one partition may be active at a time");
     }
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertValue("cut off", "after");
   }
 
@@ -91,7 +91,7 @@ class ClusterControlIT {
     put("wiped", "1");
     var wiped = cluster.followers().getFirst();
     cluster.wipe(wiped);
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertValue("wiped", "1");
   }
 
@@ -100,7 +100,7 @@ class ClusterControlIT {
     put("restarted", "1");
     var restarted = cluster.followers().getFirst();
     cluster.restart(restarted);
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     assertValue("restarted", "1");
     cluster.kill(restarted);
     var failure = assertThrows(RuntimeException.class, () -> cluster.restart(restarted));
@@ -123,9 +123,9 @@ class ClusterControlIT {
     cluster.awaitLeaderOtherThan(drained);
     put("drained", "1");
     cluster.undrain(drained);
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     cluster.transferTo(drained);
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
     cluster.drain(drained);
     // The drain transfers leadership asynchronously. Wait for that, or it would undo the transfer
     // below.
@@ -144,7 +144,7 @@ class ClusterControlIT {
     assertEquals(missing, failure.getMessage());
     cluster.resumeDisk(node);
     put("not stalled", "1");
-    cluster.awaitWhole();
+    cluster.awaitHealthy();
   }
 
   @Test

@@ -72,7 +72,7 @@ class ConsistencyCheckIT {
     // The node's own reads may detect the corruption before the scrub does.
     Await.until(
         "the corruption is detected",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> scrub(cluster).nodes().toString().contains(file) || isHalted(cluster, victim),
         cluster::describe);
     repair(cluster, victim, file);
@@ -86,7 +86,7 @@ class ConsistencyCheckIT {
     cluster.awaitAllServing();
     Await.until(
         victim + " catches up and becomes the leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () ->
             cluster
                 .client()
@@ -123,7 +123,7 @@ class ConsistencyCheckIT {
     var written = cluster.client().kv().put(KEY, "equal").write().token().index();
     Await.until(
         node + " has persisted the write",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.status(node).durableIndex() >= written,
         cluster::describe);
     node.terminate();
@@ -133,7 +133,7 @@ class ConsistencyCheckIT {
   private static ScrubReport completeScrub(Cluster cluster) {
     return Await.value(
         "a scrub checks every node",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () ->
             Optional.of(scrub(cluster))
                 .filter(
@@ -150,7 +150,7 @@ class ConsistencyCheckIT {
         ? begun
         : Await.value(
             "the scrub finishes",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () ->
                 Optional.of(admin.scrubReport())
                     .filter(scrub -> scrub.result() != ScrubReport.Result.RUNNING),
@@ -162,7 +162,7 @@ class ConsistencyCheckIT {
   }
 
   private static void awaitHalted(Cluster cluster, ClusterNode node, String expectedReason) {
-    Await.until(node + " halts", Cluster.SOON, () -> isHalted(cluster, node), cluster::describe);
+    Await.until(node + " halts", Cluster.TIMEOUT, () -> isHalted(cluster, node), cluster::describe);
     var reason = cluster.status(node).reason();
     Report.line("%s", reason);
     assertTrue(reason.contains(expectedReason), reason);
@@ -174,7 +174,7 @@ class ConsistencyCheckIT {
     var _ = admin.startResync(node.name());
     Await.until(
         node + " finishes its resync",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> admin.resyncStatus(node.name()).state() == ResyncStatus.State.DONE,
         () -> admin.resyncStatus(node.name()) + "\n" + cluster.describe());
     cluster.awaitAllServing();

@@ -97,7 +97,7 @@ class DamagedFileIT {
   private static void awaitHalted(Cluster cluster, ClusterNode node) {
     Await.until(
         node + " halts",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           try {
             scan(node);

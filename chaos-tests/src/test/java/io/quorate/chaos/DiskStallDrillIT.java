@@ -38,7 +38,7 @@ class DiskStallDrillIT {
     quorate = new CommandLine(directory);
   }
 
-  private CommandLine.Ended quorate(List<String> arguments) {
+  private CommandLine.Result quorate(List<String> arguments) {
     return quorate.run(with(arguments, "--data", data.toString()).toArray(String[]::new));
   }
 

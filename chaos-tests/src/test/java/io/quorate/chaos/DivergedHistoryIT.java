@@ -73,7 +73,7 @@ class DivergedHistoryIT {
     former.start(); // a tail from an earlier epoch is not a divergence
     Await.until(
         "n1 follows n3",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> status(former).leader().equals("n3"),
         cluster::describe);
     put(cluster.node(3), "n3");
@@ -83,7 +83,7 @@ class DivergedHistoryIT {
     var reason =
         Await.value(
             node + " halts",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () -> statusError(node).filter(message -> message.contains(DIVERGENCE_MESSAGE)),
             cluster::describe);
     Report.line("%s: %s", node, reason);
@@ -114,7 +114,7 @@ class DivergedHistoryIT {
     var saved =
         Await.value(
             "the history to be discarded is exported",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () ->
                 Optional.of(
                         InProcessCli.run(
@@ -126,7 +126,7 @@ class DivergedHistoryIT {
     discarded.forEach(ClusterNode::wipe);
     kept.start();
     promote(kept, true); // no replica is left to confirm its epoch
-    cluster.metAnew().awaitWritable(Cluster.SOON);
+    cluster.recreateClient().awaitWritable(Cluster.TIMEOUT);
     discarded.forEach(node -> node.start("membership.allow_bootstrap=false"));
     cluster.awaitAllServing();
     assertEquals(kept, cluster.leader());
@@ -136,10 +136,10 @@ class DivergedHistoryIT {
 
   private static void promote(ClusterNode node, boolean acceptLoss) {
     try (var client = clientOf(node)) {
-      var replication = client.replication().withTimeout(Cluster.SOON);
+      var replication = client.replication().withTimeout(Cluster.TIMEOUT);
       Await.until(
           node + " can be promoted",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> !replication.planPromotion(node.name()).done(),
           () -> node.log().tail(10));
       assertEquals(node.name(), replication.promote(node.name(), acceptLoss).to());

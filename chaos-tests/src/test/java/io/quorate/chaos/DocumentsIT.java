@@ -90,11 +90,11 @@ class DocumentsIT {
               var writers = new Writer[THREADS];
               try (var kills =
                   RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
-                while (kills.strikes() == 0) { // so the first leader dies during an import
-                  upsertFiller(documents.withTimeout(Cluster.SOON), random);
+                while (kills.injections() == 0) { // so the first leader dies during an import
+                  upsertFiller(documents.withTimeout(Cluster.TIMEOUT), random);
                 }
-                fill(documents.withTimeout(Cluster.SOON), random);
-                var targetKills = kills.strikes() + KILLS;
+                fill(documents.withTimeout(Cluster.TIMEOUT), random);
+                var targetKills = kills.injections() + KILLS;
                 for (var i = 0; i < THREADS; i++) {
                   writers[i] = new Writer(documents, i, random.split());
                   writers[i].start();
@@ -104,7 +104,7 @@ class DocumentsIT {
                     Duration.ofSeconds(60L * KILLS),
                     () ->
                         Stream.of(writers).anyMatch(writer -> writer.failure != null)
-                            || (kills.strikes() >= targetKills
+                            || (kills.injections() >= targetKills
                                 && found.get() >= MIN_SEARCHES
                                 && omitted.get() >= MIN_SEARCHES),
                     () ->
@@ -115,7 +115,7 @@ class DocumentsIT {
                 }
                 Report.line(
                     "%d written documents found, %d deleted documents omitted, %d leader kills",
-                    found.get(), omitted.get(), kills.strikes());
+                    found.get(), omitted.get(), kills.injections());
               }
               for (var writer : writers) {
                 writer.rethrow();
@@ -135,14 +135,14 @@ class DocumentsIT {
   private static Fault killsAndFullSyncs() {
     var kills = new AtomicInteger();
     return cluster -> {
-      Fault.killedLeader().strikeAndMend(cluster);
+      Fault.killedLeader().injectAndHeal(cluster);
       if (kills.incrementAndGet() % 10 == 2) {
         var admin = cluster.client().admin();
         var node = cluster.followers().getFirst().name();
         var _ = admin.startResync(node);
         Await.until(
             node + " finishes its resync",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () -> admin.resyncStatus(node).state() == ResyncStatus.State.DONE,
             () -> admin.resyncStatus(node) + "; " + cluster.describe());
         cluster.awaitAllServing();
@@ -168,7 +168,7 @@ class DocumentsIT {
                 for (var kind : List.of("vectors", "words")) {
                   Await.until(
                       node + " has committed its index in directory " + kind,
-                      Cluster.SOON,
+                      Cluster.TIMEOUT,
                       () -> hasCommit(node.group().resolve(kind)),
                       cluster::describe);
                 }
@@ -176,7 +176,7 @@ class DocumentsIT {
               try (var load = Load.start(cluster.client(), 4, 64 << 10)) {
                 Await.until(
                     "the start of the log is purged",
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () -> cluster.status(cluster.leader()).logStartIndex() > 1,
                     () -> load.ledger() + "; " + cluster.describe());
               }
@@ -188,7 +188,7 @@ class DocumentsIT {
               for (var kind : List.of("vectors", "words")) {
                 Await.until(
                     wiped + " has received the index for " + kind,
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () -> wiped.log().contains("received the " + kind + " index"),
                     () -> wiped.log().tail(20));
               }
@@ -197,7 +197,7 @@ class DocumentsIT {
                 var onWipedNode = directClient.collection("documents");
                 Await.until(
                     wiped + " uses its index for searches",
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () -> !onWipedNode.search(new float[DIMENSION], 10).exact(),
                     () -> "searches still scan all vectors");
                 assertFalse(wiped.log().contains("rebuilding the "));
@@ -233,7 +233,7 @@ class DocumentsIT {
     upsertFiller(documents, random);
     Await.until(
         "the vector index is built",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> !documents.search(new float[DIMENSION], 1).exact(),
         () -> "searches still scan all vectors");
   }

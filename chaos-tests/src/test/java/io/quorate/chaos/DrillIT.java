@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.CommandLine.Ended;
+import io.quorate.chaos.cluster.CommandLine.Result;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.checker.history.History;
 import io.quorate.checker.history.Operation;
@@ -102,7 +102,7 @@ class DrillIT {
   private static void awaitHealthy() {
     Await.until(
         "all nodes serve",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () ->
             client.admin().status().nodes().stream()
                 .allMatch(node -> node.voter() && node.state().equals("running")),
@@ -119,7 +119,7 @@ class DrillIT {
     Files.delete(directory);
   }
 
-  private static Ended drill(String name) {
+  private static Result drill(String name) {
     var history = directory.resolve("history-" + ++runs + ".jsonl").toString();
     return quorate.run(
         "drill",

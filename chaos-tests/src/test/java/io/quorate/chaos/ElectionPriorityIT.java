@@ -25,7 +25,7 @@ class ElectionPriorityIT {
       for (var number = 1; number <= 3; number++) {
         cluster.node(number).start("election.succession=" + number);
       }
-      cluster.awaitWritable(Cluster.SOON);
+      cluster.awaitWritable(Cluster.TIMEOUT);
       for (var kill = 0; kill < KILLS; kill++) {
         cluster.awaitAllServing();
         cluster.awaitEqualDigests();
@@ -34,7 +34,7 @@ class ElectionPriorityIT {
             cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
         Await.until(
             next + " is listed as the first successor",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () -> successors(cluster).getFirst().equals(next.name()),
             () -> successors(cluster).toString());
         var term = cluster.status(leader).term();
@@ -42,7 +42,7 @@ class ElectionPriorityIT {
         var election =
             Await.value(
                 "a new leader is elected",
-                Cluster.SOON,
+                Cluster.TIMEOUT,
                 () -> firstAfter(cluster, term),
                 cluster::describe);
         assertEquals(next.name(), election.to(), election::toString);

@@ -121,7 +121,7 @@ class ExactSearchIT {
     return client
         .collection("documents")
         .withConsistency(Consistency.EVENTUAL)
-        .withTimeout(Cluster.SOON);
+        .withTimeout(Cluster.TIMEOUT);
   }
 
   private static float[] vector(long seed) {

@@ -38,8 +38,8 @@ class ExactlyOnceIT {
     try (kills) {
       increments.run(THREADS);
     }
-    Report.line("%d increments during %d leader kills", COUNT, kills.strikes());
+    Report.line("%d increments during %d leader kills", COUNT, kills.injections());
     assertEquals(COUNT, increments.value());
-    assertTrue(kills.strikes() > 0, "inconclusive: no leader was killed during the increments");
+    assertTrue(kills.injections() > 0, "inconclusive: no leader was killed during the increments");
   }
 }

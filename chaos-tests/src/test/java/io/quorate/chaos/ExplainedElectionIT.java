@@ -184,7 +184,7 @@ class ExplainedElectionIT {
         cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow().name();
     Await.until(
         leader + " transfers leadership to " + target,
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           cluster.client().admin().transferLeadership(target, Duration.ofSeconds(20));
           return true;
@@ -195,7 +195,7 @@ class ExplainedElectionIT {
   private static void awaitNewLeader(Cluster cluster, ClusterNode victim) {
     Await.until(
         "a node other than " + victim + " is the leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.readyLeader().filter(leader -> leader != victim).isPresent(),
         cluster::describe);
   }
@@ -213,7 +213,7 @@ class ExplainedElectionIT {
   private static Election recorded(Cluster cluster, long afterTerm) {
     return Await.value(
         "the leader change after term " + afterTerm + " is recorded",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> first(cluster, afterTerm),
         () -> elections(cluster).toString());
   }

@@ -48,7 +48,7 @@ class FalseAlarmIT {
     var term = cluster.status(leader).term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
-      network.refuse(blocked, leader, leader.port());
+      network.reject(blocked, leader, leader.port());
       Await.during(
           leader + " remains the leader in term " + term,
           FAULT_DURATION,
@@ -71,11 +71,11 @@ class FalseAlarmIT {
       // Leave the followers connected to each other. They must share their suspicions, or no
       // election starts.
       for (var follower : cluster.followers()) {
-        network.refuse(follower, leader, leader.port());
+        network.reject(follower, leader, leader.port());
       }
       Await.until(
           "the false alarm triggers an election",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> cluster.status(cluster.leader()).term() > term,
           cluster::describe);
       var end = System.nanoTime() + FAULT_DURATION.toNanos();

@@ -69,7 +69,7 @@ class FollowerReadIT {
 
   private static Fault lossy(Network network) {
     return cluster -> {
-      network.lose(cluster.leader(), 30);
+      network.dropPackets(cluster.leader(), 30);
       Thread.sleep(PAUSE);
       network.heal();
     };
@@ -84,8 +84,8 @@ class FollowerReadIT {
         window(cluster, fault.getKey(), ATTEMPTS / 2 / faults.size(), random);
         Await.until(
             fault.getKey() + " injected at least once",
-            Cluster.SOON,
-            () -> nemesis.strikes() > 0,
+            Cluster.TIMEOUT,
+            () -> nemesis.injections() > 0,
             () -> "not injected yet");
       }
     }

@@ -132,7 +132,7 @@ class ForcedPromotionIT {
     var lastError = new AtomicReference<String>();
     Await.until(
         replica.name() + " is the primary",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           try (var client = cluster.clientBuilder().build()) {
             done.set(client.replication().promote(replica.address(), false));

@@ -99,7 +99,7 @@ class FrozenNodeIT {
   private static void assertThreads(String when, int expected) {
     Await.until(
         "at most " + expected + " threads " + when,
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> Thread.getAllStackTraces().size() <= expected + EXTRA_THREADS_ALLOWED,
         () -> Thread.getAllStackTraces().keySet().toString());
   }

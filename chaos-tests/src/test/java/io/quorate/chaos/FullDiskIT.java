@@ -72,7 +72,7 @@ class FullDiskIT {
     var count = new AtomicInteger(CONCURRENT_PUTS);
     Await.until(
         "a put is rejected with outcome NOT_APPLIED",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           random.nextBytes(value);
           try {
@@ -89,7 +89,7 @@ class FullDiskIT {
     }
     Await.until(
         "puts are accepted again",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           kv.put("full/again", "yes");
           return true;
@@ -117,19 +117,19 @@ class FullDiskIT {
       var disk = Objects.requireNonNull(disks.get(full));
       Await.until(
           full + " has created its ballast file",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> Files.exists(full.data().resolve("ballast")),
           cluster::describe);
       disk.fill();
       Await.until(
           "a node other than " + full + " is the leader",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> cluster.readyLeader().filter(leader -> leader != full).isPresent(),
           cluster::describe);
       load.awaitAcknowledged(200);
       Await.until(
           full + " reports a full disk",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> cluster.status(full).state().equals("disk_full"),
           cluster::describe);
       Report.line("%s: %s", full, cluster.status(full).reason());

@@ -1,6 +1,6 @@
 package io.quorate.chaos;
 
-import io.quorate.chaos.cluster.CommandLine.Ended;
+import io.quorate.chaos.cluster.CommandLine.Result;
 import io.quorate.cli.Main;
 import io.quorate.cli.Terminal;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +14,7 @@ import java.util.Map;
 final class InProcessCli {
   private InProcessCli() {}
 
-  static Ended run(String... args) {
+  static Result run(String... args) {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     var terminal =
@@ -25,7 +25,7 @@ final class InProcessCli {
             Map.of(),
             false);
     var code = Main.run(terminal, args);
-    return new Ended(
+    return new Result(
         List.of(args),
         code,
         out.toString(StandardCharsets.UTF_8),

@@ -138,7 +138,7 @@ class InjectedBugsIT {
                 phases.isEmpty() ? UNDISTURBED_OPERATIONS : OPERATIONS,
                 InjectedBugs.server(bug),
                 Map.of())
-            .judge();
+            .check();
     for (var result : results) {
       var found = result.violations().stream().map(Violation::kind).collect(Collectors.toSet());
       var expected = kinds.getOrDefault(result.workload(), Set.of());

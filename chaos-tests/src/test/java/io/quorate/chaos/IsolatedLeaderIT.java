@@ -39,7 +39,7 @@ class IsolatedLeaderIT {
     cluster.client().kv().put("key", "before");
     assertEquals(
         "before",
-        old.direct().get("key", Consistency.LINEARIZABLE, Cluster.SOON).value().orElseThrow());
+        old.direct().get("key", Consistency.LINEARIZABLE, Cluster.TIMEOUT).value().orElseThrow());
 
     network.isolate(old, cluster.nodes());
     var partitionedAt = System.nanoTime();
@@ -54,19 +54,19 @@ class IsolatedLeaderIT {
 
     Await.until(
         old + " steps down",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> !cluster.status(old).role().equals("leader"),
         cluster::describe);
     Await.until(
         "the majority elects a new leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.readyLeader().filter(leader -> leader != old).isPresent(),
         cluster::describe);
     cluster.client().kv().put("key", "after");
 
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
     var partitionMs = (System.nanoTime() - partitionedAt) / 1_000_000;
-    var stale = old.direct().get("key", Consistency.EVENTUAL, Cluster.SOON);
+    var stale = old.direct().get("key", Consistency.EVENTUAL, Cluster.TIMEOUT);
     Report.line("response header from the isolated node: %s", stale.evidence());
     assertEquals(
         "before", stale.value().orElseThrow(), "the isolated node should return its stale value");
@@ -80,7 +80,7 @@ class IsolatedLeaderIT {
     network.heal();
     Await.until(
         "the former leader catches up",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () ->
             "after"
                 .equals(

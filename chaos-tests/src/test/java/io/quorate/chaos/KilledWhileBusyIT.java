@@ -42,12 +42,12 @@ class KilledWhileBusyIT {
       increments.run(2);
       Await.until(
           KILLS + " kills",
-          Cluster.SOON.multipliedBy(4),
-          () -> kills.strikes() >= KILLS,
+          Cluster.TIMEOUT.multipliedBy(4),
+          () -> kills.injections() >= KILLS,
           cluster::describe);
       kills.close();
       load.stop();
-      Report.line("killed %d times while flushing: %s", kills.strikes(), load.ledger());
+      Report.line("killed %d times while flushing: %s", kills.injections(), load.ledger());
       load.verify(cluster);
     }
     assertEquals(INCREMENTS, increments.value());
@@ -133,7 +133,7 @@ class KilledWhileBusyIT {
         var sender = cluster.leader();
         Await.until(
             receiver + " requests a full sync",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () -> receiver.log().count(FULL_SYNC_LOG_LINE) > requestsBefore,
             cluster::describe);
         yield sender;
@@ -150,7 +150,7 @@ class KilledWhileBusyIT {
   private static void awaitReceiving(Cluster cluster, ClusterNode node) {
     Await.until(
         node + " receives the state",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.status(node).bytesReceived() > 0,
         cluster::describe);
   }

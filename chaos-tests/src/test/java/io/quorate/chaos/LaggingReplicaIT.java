@@ -53,7 +53,7 @@ class LaggingReplicaIT {
             .withConsistency(Consistency.EVENTUAL);
     awaitBoth(cluster, replica, "connected", hasState("connected", true), () -> {});
 
-    network.slowTo(replica, SLOW_KILOBITS);
+    network.limitInbound(replica, SLOW_KILOBITS);
     Runnable write = () -> cluster.client().kv().put("large", VALUE);
     awaitBoth(
         cluster, replica, "lagging but still serving reads", hasState("lagging", true), write);
@@ -65,7 +65,7 @@ class LaggingReplicaIT {
             + " catch-up time %d ms",
         late.lagMs(), late.lagOperations(), late.lagBytes(), late.catchUpMs());
     awaitReaders(reads, replica, false);
-    network.unslowTo(replica);
+    network.removeInboundLimit(replica);
     awaitBoth(cluster, replica, "connected again", hasState("connected", true), () -> {});
     awaitReaders(reads, replica, true);
 
@@ -96,7 +96,7 @@ class LaggingReplicaIT {
       Runnable beforeEachPoll) {
     Await.until(
         description + ", according to the leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           beforeEachPoll.run();
           return expected.test(statusFromLeader(cluster, replica));
@@ -104,7 +104,7 @@ class LaggingReplicaIT {
         () -> statusFromLeader(cluster, replica).toString());
     Await.until(
         description + ", according to the replica",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           beforeEachPoll.run();
           return expected.test(localStatus(cluster, replica));
@@ -127,7 +127,7 @@ class LaggingReplicaIT {
   private static void awaitReaders(Kv reads, ClusterNode replica, boolean servesReads) {
     Await.until(
         replica + (servesReads ? " receives reads again" : " no longer receives reads"),
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> readers(reads).contains(replica.name()) == servesReads,
         () -> readers(reads).toString());
     if (!servesReads) {

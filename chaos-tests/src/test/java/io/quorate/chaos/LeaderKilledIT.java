@@ -78,7 +78,7 @@ class LeaderKilledIT {
   private Election awaitElectionRecord(Cluster cluster, long afterTerm) {
     return Await.value(
         "the leader change after term " + afterTerm + " is recorded",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () ->
             cluster.client().admin().elections(5).stream()
                 .findFirst()

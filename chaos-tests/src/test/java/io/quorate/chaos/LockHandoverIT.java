@@ -122,7 +122,7 @@ class LockHandoverIT {
   private static void replaceLeader(Cluster cluster, ClusterNode formerLeader) {
     Await.until(
         "a node other than " + formerLeader + " is the leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           if (cluster.leader() == formerLeader) {
             cluster.client().admin().stepDown();
@@ -140,7 +140,7 @@ class LockHandoverIT {
     var acquiredAt = new ConcurrentHashMap<Bytes, Long>();
     Await.until(
         "the second client acquires all locks",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           var remaining = locks.stream().filter(lock -> !acquiredAt.containsKey(lock)).toList();
           var found = kv.multiGet(remaining).kvs();

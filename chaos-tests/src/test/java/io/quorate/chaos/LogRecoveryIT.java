@@ -78,7 +78,7 @@ class LogRecoveryIT {
             cluster -> {
               damageAllAndRecover(cluster);
               damageAndRewriteMetadata(cluster.node(1));
-              cluster.awaitWritable(Cluster.SOON);
+              cluster.awaitWritable(Cluster.TIMEOUT);
               assertTrue(cluster.client().kv().get("key-0").found());
             });
   }
@@ -102,7 +102,7 @@ class LogRecoveryIT {
     node.kill();
     Files.writeString(file, "garbage");
     node.start();
-    assertEquals(1, node.awaitExit(Cluster.SOON));
+    assertEquals(1, node.awaitExit(Cluster.TIMEOUT));
     var term = Pattern.compile("lowest term: (\\d+)").matcher(node.log().tail(10));
     assertTrue(term.find(), () -> node.log().tail(10));
     Files.writeString(file, "term=" + term.group(1) + "\nvotedFor=unknown\n");
@@ -113,7 +113,7 @@ class LogRecoveryIT {
     damageAllAndRun(cluster, "recover plan", "recover apply");
   }
 
-  private static CommandLine.Ended quorate(Cluster cluster, String line) {
+  private static CommandLine.Result quorate(Cluster cluster, String line) {
     return InProcessCli.run((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
   }
 
@@ -133,9 +133,9 @@ class LogRecoveryIT {
     quorate(cluster, apply).expect(5);
     quorate(cluster, apply + " --accept-loss").expect(0);
 
-    cluster.metAnew().awaitAllServing();
+    cluster.recreateClient().awaitAllServing();
     assertTrue(cluster.client().kv().get("key-0").found());
-    cluster.awaitWritable(Cluster.SOON);
+    cluster.awaitWritable(Cluster.TIMEOUT);
   }
 
   @Test
@@ -194,7 +194,7 @@ class LogRecoveryIT {
               write(cluster, "majority");
 
               node.start();
-              node.awaitLogged("full sync done", Cluster.SOON);
+              node.awaitLogged("full sync done", Cluster.TIMEOUT);
               cluster.status(node);
               cluster
                   .client()
@@ -207,7 +207,7 @@ class LogRecoveryIT {
 
   private static void rollSegment(Cluster cluster) {
     var next = cluster.followers().getFirst().name();
-    cluster.client().admin().transferLeadership(next, Cluster.SOON);
+    cluster.client().admin().transferLeadership(next, Cluster.TIMEOUT);
   }
 
   private static Path firstSegment(ClusterNode node) throws IOException {
@@ -235,7 +235,7 @@ class LogRecoveryIT {
     try (var http = HttpClient.newHttpClient()) {
       Await.until(
           node + " reports its damaged log",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> {
             assertTrue(node.isRunning(), () -> node.log().tail(5));
             var reply = http.send(request, HttpResponse.BodyHandlers.ofString());

@@ -31,7 +31,7 @@ class LogRetentionIT {
     write(cluster, SPARED_BYTES * 3 / 2);
     Await.until(
         "every node purges fully replicated entries",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.nodes().stream().allMatch(each -> cluster.status(each).logStartIndex() > 1),
         cluster::describe);
 

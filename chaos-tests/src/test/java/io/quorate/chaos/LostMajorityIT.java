@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine.Ended;
+import io.quorate.chaos.cluster.CommandLine.Result;
 import io.quorate.client.OperationId;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
@@ -56,7 +56,7 @@ class LostMajorityIT {
               assertEquals(2, verification.get("missing").size(), verification::toString);
 
               majority.forEach(ClusterNode::start);
-              cluster.metAnew().awaitAllServing();
+              cluster.recreateClient().awaitAllServing();
               assertTrue(awaitDone("recover", "verify").out().contains("All members are running"));
               list();
               show();
@@ -171,15 +171,15 @@ class LostMajorityIT {
     return quorate(line.toArray(String[]::new)).expect(0).json();
   }
 
-  private Ended awaitDone(String... args) {
+  private Result awaitDone(String... args) {
     return Await.value(
         String.join(" ", args),
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> Optional.of(quorate(args)).filter(result -> result.code() == 0),
         () -> quorate(args).toString());
   }
 
-  private Ended quorate(String... args) {
+  private Result quorate(String... args) {
     var line = new ArrayList<>(List.of(args));
     line.addAll(List.of("--endpoints", endpoint, "--timeout", "30s"));
     return InProcessCli.run(line.toArray(String[]::new));

@@ -47,10 +47,10 @@ class MovedNodesIT {
     return Cluster.named("moved").preset("lan").in(directory).site(site);
   }
 
-  private static Site.Place place(ClusterNode node, ClusterNode moved) {
+  private static Site.Location place(ClusterNode node, ClusterNode moved) {
     return node == moved
-        ? Site.LOOPBACK.place(0)
-        : new Site.Place("127.0.0.1", node.port(), List.of());
+        ? Site.LOOPBACK.allocate(0)
+        : new Site.Location("127.0.0.1", node.port(), List.of());
   }
 
   private static void awaitWriteAcknowledgedByAll(Cluster cluster, String description) {

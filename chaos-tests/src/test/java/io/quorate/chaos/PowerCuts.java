@@ -60,7 +60,7 @@ final class PowerCuts {
 
   private void mountDisks(Cluster cluster) {
     for (var node : cluster.nodes()) {
-      var image = cluster.folder().resolve(node.name() + ".img");
+      var image = cluster.directory().resolve(node.name() + ".img");
       var disk = LoopDisk.mount(image, node.data(), DISK_MEGABYTES, type);
       disks.add(disk);
       cluster.onClose(disk::close);
@@ -107,12 +107,12 @@ final class PowerCuts {
       case ELECTION ->
           Await.until( // rejected while the target is slow to respond
               other + " is the leader",
-              Cluster.SOON,
+              Cluster.TIMEOUT,
               () ->
                   cluster
                       .client()
                       .admin()
-                      .transferLeadership(other, Cluster.SOON)
+                      .transferLeadership(other, Cluster.TIMEOUT)
                       .leader()
                       .equals(other),
               cluster::describe);

@@ -48,7 +48,7 @@ class PrimaryDrillIT {
     quorate.run(all.strip().split(" ", -1)).expect(0);
     Await.until(
         "both replicas are connected",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> client.replication().status().connectedReplicas() == 2,
         () -> client.admin().status().toString());
   }

@@ -80,7 +80,7 @@ class PrimaryReplicaIT {
                   .toString();
       Await.until(
           "the replica names its primary",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> rejection.get().contains("send them to the primary at " + primary),
           rejection);
     }
@@ -107,12 +107,12 @@ class PrimaryReplicaIT {
               assertTrue(!isVisible(kv, "waits"));
               Await.until(
                   "writes are rejected while no replica is available",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isWriteRejected(kv),
                   cluster::describe);
               Await.until(
                   "the acknowledged write is readable",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isVisible(kv, "held"),
                   cluster::describe);
 
@@ -122,7 +122,7 @@ class PrimaryReplicaIT {
               cluster.node(1).start();
               Await.until(
                   "the primary has restarted",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isWriteRejected(kv),
                   cluster::describe);
               assertTrue(!kv.withConsistency(Consistency.EVENTUAL).get("waits").found());
@@ -131,7 +131,7 @@ class PrimaryReplicaIT {
               resumeReplicas(cluster);
               Await.until(
                   "the pending write is visible",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isVisible(kv, "waits"),
                   cluster::describe);
               kv.put("goes", "on");
@@ -160,13 +160,13 @@ class PrimaryReplicaIT {
               cluster.node(2).wipe();
               cluster.node(2).start();
               // The replica may have been promoted before it lost its disk.
-              cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.SOON);
-              cluster.client().replication().withTimeout(Cluster.SOON).promote("n1", true);
-              cluster.awaitWritable(Cluster.SOON);
+              cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
+              cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote("n1", true);
+              cluster.awaitWritable(Cluster.TIMEOUT);
               cluster.awaitAllServing();
               Await.until(
                   "both writes are readable",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isVisible(kv, "before") && isVisible(kv, "waits"),
                   cluster::describe);
             });
@@ -258,14 +258,14 @@ class PrimaryReplicaIT {
       var kv = cluster.client().kv().withTimeout(SHORT_TIMEOUT);
       Await.until(
           "the error reports how many members are missing",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () ->
               assertThrows(QuorateException.class, () -> kv.put("early", "yes"))
                   .toString()
                   .contains("only 1 have joined: start 1 more"),
           cluster::describe);
       cluster.node(3).start();
-      cluster.awaitWritable(Cluster.SOON);
+      cluster.awaitWritable(Cluster.TIMEOUT);
       assertEquals(
           List.of("n1", "n2", "n3"),
           cluster.client().kv().put("late", "yes").write().acknowledgedBy());

@@ -44,7 +44,7 @@ class ReadyNodeIT {
                   restarted.start();
                   Await.until(
                       restarted + " is ready",
-                      Cluster.SOON,
+                      Cluster.TIMEOUT,
                       () -> isReady(restarted),
                       cluster::describe);
                   lost.kill();

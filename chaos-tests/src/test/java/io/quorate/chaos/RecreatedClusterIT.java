@@ -26,7 +26,7 @@ class RecreatedClusterIT {
                 cluster.node(1).kill();
                 cluster.node(1).wipe();
                 cluster.node(1).start();
-                cluster.metAnew().awaitAllServing();
+                cluster.recreateClient().awaitAllServing();
                 for (var i = 0; i < WRITES; i++) {
                   unused = cluster.client().kv().put("k" + i, "of the new one");
                 }

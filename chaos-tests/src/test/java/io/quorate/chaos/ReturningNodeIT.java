@@ -77,7 +77,7 @@ class ReturningNodeIT {
     try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       Await.until(
           "the log before " + index + " is purged on all running nodes",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> up.stream().allMatch(each -> cluster.status(each).logStartIndex() > index + 1),
           () -> load.ledger() + "; " + cluster.describe());
     }

@@ -63,7 +63,7 @@ class ReturningPrimaryIT {
                 promote(cluster);
                 load.awaitAcknowledged(50);
                 late.start();
-                late.awaitLogged("full sync from", Cluster.SOON);
+                late.awaitLogged("full sync from", Cluster.TIMEOUT);
                 cluster.awaitAllServing();
                 assertNotEquals(late, cluster.leader());
                 load.stop();
@@ -79,7 +79,7 @@ class ReturningPrimaryIT {
   }
 
   private static void promote(Cluster cluster) {
-    var promotion = cluster.client().replication().withTimeout(Cluster.SOON).promote("", false);
+    var promotion = cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote("", false);
     assertTrue(promotion.done(), promotion::toString);
   }
 
@@ -119,16 +119,16 @@ class ReturningPrimaryIT {
       oldClient.kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
       former.pause();
       try (var operator = QuorateClient.builder().endpoints(others.getFirst().address()).build()) {
-        assertTrue(operator.replication().withTimeout(Cluster.SOON).promote("", async).done());
+        assertTrue(operator.replication().withTimeout(Cluster.TIMEOUT).promote("", async).done());
       }
       var clients = List.of(oldClient, newClient);
-      clients.forEach(client -> client.kv().withTimeout(Cluster.SOON).put("key", "new"));
+      clients.forEach(client -> client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new"));
       others.forEach(ClusterNode::pause);
       former.resume();
       if (async) { // still accepts writes from clients unaware of the epoch
         Await.until(
             "the former primary acknowledges a write",
-            Cluster.SOON,
+            Cluster.TIMEOUT,
             () -> former.direct().put("alone", "lost", SHORT_TIMEOUT) != null,
             () -> former.log().tail(10));
       } else {
@@ -147,7 +147,7 @@ class ReturningPrimaryIT {
       others.forEach(ClusterNode::resume);
       Await.until(
           "the former primary follows the new one",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () ->
               cluster.status(former).leader().equals(cluster.leader().name())
                   && cluster.leader() != former,
@@ -202,7 +202,7 @@ class ReturningPrimaryIT {
                 var replication = cluster.client().replication();
                 Await.until(
                     "both replicas respond",
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () ->
                         replication.planPromotion("").message().contains("No acknowledged writes"),
                     cluster::describe);
@@ -270,7 +270,7 @@ class ReturningPrimaryIT {
               disk.get().fill();
               Await.until(
                   "the promotion of n3 is rejected",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> isPromotionRejected(cluster, "n3 cannot be the primary: its disk is full"),
                   cluster::describe);
               assertEquals(cluster.node(1), cluster.leader());
@@ -305,20 +305,20 @@ class ReturningPrimaryIT {
               var others = cluster.followers();
               cluster.client().kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
               others.forEach(ClusterNode::kill);
-              former.direct().put("tail", "lost", Cluster.SOON);
+              former.direct().put("tail", "lost", Cluster.TIMEOUT);
               former.kill();
               others.forEach(ClusterNode::start);
               others.forEach(node -> awaitPlan(cluster, node));
               for (var next : others) {
                 awaitPlan(cluster, next);
-                var replication = cluster.client().replication().withTimeout(Cluster.SOON);
+                var replication = cluster.client().replication().withTimeout(Cluster.TIMEOUT);
                 assertEquals(next.name(), replication.promote(next.name(), true).to());
               }
               try (var client = cluster.clientBuilder().build()) {
-                client.kv().withTimeout(Cluster.SOON).put("key", "new");
+                client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.start();
-                former.awaitLogged("is waiting for replicas to confirm", Cluster.SOON);
+                former.awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
                 assertThrows(
                     StatusRuntimeException.class,
                     () -> former.direct().put("alone", "lost", SHORT_TIMEOUT));
@@ -351,13 +351,13 @@ class ReturningPrimaryIT {
               promote(cluster);
               var primary = cluster.leader();
               try (var client = cluster.clientBuilder().build()) {
-                client.kv().withTimeout(Cluster.SOON).put("key", "new");
+                client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
                 former.start("membership.allow_bootstrap=false"); // as in docs/guides/runbooks.md
                 Await.until(
                     "the former primary logs that it is waiting to join",
-                    Cluster.SOON,
+                    Cluster.TIMEOUT,
                     () -> former.log().contains("waiting to join the existing cluster"),
                     () -> former.log().tail(10));
                 assertCallsFail(client);
@@ -374,7 +374,7 @@ class ReturningPrimaryIT {
   private static void awaitPlan(Cluster cluster, ClusterNode node) {
     Await.until(
         node + " can be promoted",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> !cluster.client().replication().planPromotion(node.name()).done(),
         cluster::describe);
   }
@@ -388,7 +388,7 @@ class ReturningPrimaryIT {
   private static void awaitFollows(Cluster cluster, ClusterNode former, ClusterNode primary) {
     Await.until(
         "the former primary follows the new one",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.status(former).leader().equals(primary.name()),
         cluster::describe);
     cluster.awaitAllServing();

@@ -22,10 +22,10 @@ class RollingStopIT {
       load.awaitAcknowledged(100);
       for (var node : cluster.nodes().reversed()) {
         var wasLeader = cluster.leader() == node;
-        load.silence().longest();
+        load.longestGap().longest();
         node.terminate();
         load.awaitAcknowledged(20);
-        gaps.add(load.silence().longest().toMillis());
+        gaps.add(load.longestGap().longest().toMillis());
         Report.line(
             "stopped %s (leader: %s): %d ms without a write", node, wasLeader, gaps.getLast());
         node.start();
@@ -34,7 +34,7 @@ class RollingStopIT {
       }
       load.stop();
       Report.line("rolling stop: %s, gaps %s ms", load.ledger(), gaps);
-      assertEquals(0, load.ledger().unknownCount() + load.ledger().refusedCount(), "failed calls");
+      assertEquals(0, load.ledger().unknownCount() + load.ledger().rejectedCount(), "failed calls");
       load.verify(cluster);
     }
   }

@@ -101,7 +101,7 @@ record S3Server(Process process, String endpoint) implements AutoCloseable {
       throws IOException {
     Path log = directory.resolve("server.log");
     var process = program.redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    Await.until("the S3 server listens", Cluster.SOON, () -> listens(port), () -> "see " + log);
+    Await.until("the S3 server listens", Cluster.TIMEOUT, () -> listens(port), () -> "see " + log);
     return new S3Server(process, "%s://127.0.0.1:%d".formatted(scheme, port));
   }
 

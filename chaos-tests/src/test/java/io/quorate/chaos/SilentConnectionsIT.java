@@ -47,7 +47,7 @@ class SilentConnectionsIT {
       String description,
       ClusterNode from,
       ClusterNode to) {
-    assertTrue(connections.swallow(from, to) > 0);
+    assertTrue(connections.blackhole(from, to) > 0);
     awaitAll(cluster, description);
   }
 
@@ -55,7 +55,7 @@ class SilentConnectionsIT {
     for (var from : cluster.nodes()) {
       for (var to : cluster.nodes()) {
         if (from != to) {
-          assertTrue(connections.swallow(from, to) > 0);
+          assertTrue(connections.blackhole(from, to) > 0);
         }
       }
     }
@@ -65,8 +65,8 @@ class SilentConnectionsIT {
   private static void killLeaderOfSilentFollowers(Cluster cluster, SilentConnections connections) {
     var leader = cluster.leader();
     var followers = cluster.followers();
-    assertTrue(connections.swallow(followers.getFirst(), followers.getLast()) > 0);
-    assertTrue(connections.swallow(followers.getLast(), followers.getFirst()) > 0);
+    assertTrue(connections.blackhole(followers.getFirst(), followers.getLast()) > 0);
+    assertTrue(connections.blackhole(followers.getLast(), followers.getFirst()) > 0);
     leader.kill();
     awaitWrite(cluster, "between the followers and killing the leader", WriteConcern.MAJORITY);
     leader.start();

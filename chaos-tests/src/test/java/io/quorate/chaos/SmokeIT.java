@@ -26,7 +26,7 @@ class SmokeIT {
               articles.insert("a1", VECTOR, Map.of("lang", "en"));
               crashUnderLoad(cluster);
               assertEquals("a1", articles.search(VECTOR, 1).hits().getFirst().document().id());
-              var repository = cluster.folder().resolve("backups").toString();
+              var repository = cluster.directory().resolve("backups").toString();
               var endpoints = "--endpoints=" + cluster.leader().address();
               InProcessCli.run("backup", "create", repository, endpoints, "--timeout=60s")
                   .expect(0);

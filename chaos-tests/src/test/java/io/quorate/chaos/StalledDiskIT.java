@@ -126,7 +126,7 @@ class StalledDiskIT {
   private static void awaitState(Cluster cluster, ClusterNode node, String state) {
     Await.until(
         node + " reports the state " + state,
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> cluster.status(node).state().equals(state),
         cluster::describe);
   }

@@ -133,16 +133,16 @@ class StartCommandsIT {
   }
 
   private ServerProcess startServer(String line) {
-    var server = new CommandLine(tempDir).type(line, tempDir.resolve("log"));
+    var server = new CommandLine(tempDir).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
   }
 
-  private CommandLine.Ended quorate(String... arguments) {
+  private CommandLine.Result quorate(String... arguments) {
     return quorate(primaryPort, arguments);
   }
 
-  private CommandLine.Ended quorate(int port, String... arguments) {
+  private CommandLine.Result quorate(int port, String... arguments) {
     var all = new ArrayList<>(List.of("--endpoints", "127.0.0.1:" + port));
     all.addAll(List.of(arguments));
     return new CommandLine(tempDir).run(all.toArray(String[]::new));

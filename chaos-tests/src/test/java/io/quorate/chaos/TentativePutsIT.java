@@ -43,8 +43,8 @@ class TentativePutsIT {
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
-              try (var one = cluster.clientBuilder().timeout(Cluster.SOON).build();
-                  var two = cluster.clientBuilder().timeout(Cluster.SOON).build()) {
+              try (var one = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
+                  var two = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
                 var warnings = one.admin().status().warnings().toString();
                 assertTrue(warnings.contains("a failover can lose"), warnings);
                 assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());

@@ -65,7 +65,7 @@ class UnknownOutcomeIT {
 
   private void runRound(int round, Map<String, Boolean> resolved) throws Exception {
     try (var shortTimeoutClient = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build()) {
-      shortTimeoutClient.kv().withTimeout(Cluster.SOON).put("unknown/first", "session opened");
+      shortTimeoutClient.kv().withTimeout(Cluster.TIMEOUT).put("unknown/first", "session opened");
       var leader = cluster.leader();
       List<UnknownWrite> unknown;
       try {
@@ -136,11 +136,11 @@ class UnknownOutcomeIT {
 
   private record UnknownWrite(String key, OperationId operation) {}
 
-  private boolean retryUntilResolved(Await.Question<Boolean> query) {
+  private boolean retryUntilResolved(Await.Probe<Boolean> query) {
     return Await.value(
         "an unknown outcome is resolved",
-        Cluster.SOON,
-        () -> java.util.Optional.of(query.ask()),
+        Cluster.TIMEOUT,
+        () -> java.util.Optional.of(query.call()),
         cluster::describe);
   }
 
@@ -151,7 +151,7 @@ class UnknownOutcomeIT {
       // Cluster time advances only with log entries, so another client must keep writing.
       Await.until(
           "the session of an idle client expires",
-          Cluster.SOON,
+          Cluster.TIMEOUT,
           () -> {
             cluster.client().kv().put("noise", "x");
             return isExpired(operation);

@@ -54,7 +54,7 @@ class UnwritableDirectoryIT {
 
   @Test
   void nodeRecoversOnceItsDirectoriesAreWritableAgain() throws Exception {
-    Privileged.require("an unwritable directory", Privileges.missingForUnwritableFolders());
+    Privileged.require("an unwritable directory", Privileges.missingForUnwritableDirectories());
     Cluster.named("unwritable")
         .preset("lan")
         .set("state.flush_interval", "1s")

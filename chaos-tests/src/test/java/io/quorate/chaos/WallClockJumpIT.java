@@ -78,7 +78,7 @@ class WallClockJumpIT {
   private void makeLeader(Cluster cluster, ClusterNode target) {
     Await.until(
         target + " is the leader",
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           if (cluster.leader() != target) {
             cluster.client().admin().transferLeadership(target.name(), Duration.ofSeconds(5));
@@ -93,7 +93,7 @@ class WallClockJumpIT {
     var initialTime = cluster.status(cluster.leader()).timeMs();
     Await.until(
         "cluster time advances after " + when,
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> {
           cluster.client().kv().put("noise", "x");
           return cluster.status(cluster.leader()).timeMs() - initialTime >= OBSERVATION_MS;

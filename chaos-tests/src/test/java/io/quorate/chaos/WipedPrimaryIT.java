@@ -67,7 +67,7 @@ class WipedPrimaryIT {
    */
   private ServerProcess startAsSupervisor(String environment) {
     var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";
-    return new CommandLine(root).type(line.strip(), root.resolve("log"));
+    return new CommandLine(root).runInShell(line.strip(), root.resolve("log"));
   }
 
   private void quorate(String... arguments) {
@@ -80,7 +80,7 @@ class WipedPrimaryIT {
   private String awaitStatus(String text) {
     Await.until(
         "the status of n1 contains " + text,
-        Cluster.SOON,
+        Cluster.TIMEOUT,
         () -> status().contains(text),
         this::status);
     return status();

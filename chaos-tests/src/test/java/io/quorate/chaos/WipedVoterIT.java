@@ -47,7 +47,7 @@ class WipedVoterIT {
         cluster::describe);
 
     leader.start();
-    cluster.awaitWritable(Cluster.SOON);
+    cluster.awaitWritable(Cluster.TIMEOUT);
     cluster.awaitAllServing();
     assertNotEquals(oldId, cluster.status(wiped).nodeId());
     var kv = cluster.client().kv();

@@ -44,10 +44,10 @@ class WitnessIT {
               writeBeyondLogRetention(cluster);
               var witness = cluster.node(3);
               witness.start("node.intended=witness");
-              cluster.awaitAllServing(Cluster.SOON.multipliedBy(2)); // the first start is slower
+              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2)); // the first start is slower
               Await.until(
                   "the witness becomes a voter",
-                  Cluster.SOON,
+                  Cluster.TIMEOUT,
                   () -> cluster.status(witness).role().equals("witness"),
                   cluster::describe);
               assertEquals("", warnings(cluster));
@@ -88,12 +88,12 @@ class WitnessIT {
     }
     var dead = killLeader(cluster);
     behind.resume();
-    cluster.awaitWritable(Cluster.SOON);
+    cluster.awaitWritable(Cluster.TIMEOUT);
     for (var i = 0; i < 20; i++) {
       assertEquals("here", cluster.client().kv().get("newest/" + i).valueString().orElse("lost"));
     }
     assertEquals(behind, cluster.leader());
-    witness.awaitLogged("transferring leadership", Cluster.SOON);
+    witness.awaitLogged("transferring leadership", Cluster.TIMEOUT);
     dead.start();
     cluster.awaitAllServing();
   }
@@ -108,7 +108,7 @@ class WitnessIT {
     assertTrue(rejection.toString().contains(replica.name()), rejection::toString);
     assertTrue(rejection.toString().contains(witness.name()), rejection::toString);
     replica.start();
-    cluster.awaitWritable(Cluster.SOON);
+    cluster.awaitWritable(Cluster.TIMEOUT);
     witness.start();
   }
 

@@ -6,9 +6,10 @@ import io.quorate.history.OperationKind;
 import java.util.List;
 
 /**
- * A linearizable read sees every write that was acknowledged before it was invoked. What {@link
- * LinearizableRegisters} decides exactly is told here in the words of what it means: the write was
- * lost if no read that came later shows it, else the read was stale. At most one of each per key.
+ * Checks that a linearizable read observes every write acknowledged before the read was invoked.
+ * {@link LinearizableRegisters} detects the same anomalies exactly; this checker classifies them.
+ * It reports a lost write if no later read observes the write, and a stale read otherwise. Reports
+ * at most one violation per key.
  */
 public final class AcknowledgedWrites implements Checker {
   @Override
@@ -26,8 +27,8 @@ public final class AcknowledgedWrites implements Checker {
   }
 
   private static void check(String key, List<Operation> operations, CheckResult.Builder report) {
-    report.looked(operations.size());
-    var acknowledged = new Acknowledged(operations);
+    report.addChecked(operations.size());
+    var acknowledged = new AcknowledgedWriteIndex(operations);
     for (var read : operations) {
       if (!read.f().equals(OperationKind.READ) || !read.ok()) {
         continue;
@@ -51,14 +52,13 @@ public final class AcknowledgedWrites implements Checker {
               List.of(missed, read),
               seenLater
                   ? read.describe()
-                      + " returned what "
+                      + " is a stale read: the value was overwritten by "
                       + missed.describe()
-                      + " had overwritten and acknowledged before the read began: the read was"
-                      + " stale"
+                      + ", which was acknowledged before the read began"
                   : missed.describe()
-                      + " was acknowledged, and from "
+                      + " was acknowledged, but neither "
                       + read.describe()
-                      + " on no read shows it: the write is lost"));
+                      + " nor any later read observes it: the write is lost"));
       return;
     }
   }

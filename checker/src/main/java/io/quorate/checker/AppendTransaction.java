@@ -8,36 +8,36 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One transaction of lists: what it appended to each key, and what it read. */
+/** A list-append transaction, parsed into its appends and reads. */
 final class AppendTransaction {
-  /** A read; {@code elements} are those before the transaction's own appends. */
+  /** A read of one list. {@code elements} excludes the transaction's own appends. */
   record Read(String key, List<?> elements) {}
 
-  /** An element of a key's list; appended once in a history. */
+  /** An element of a key's list. Each element is appended only once in a history. */
   record Element(String key, Object value) {}
 
   final Operation operation;
 
-  /** By key, in order. */
+  /** The values appended to each key, in order. */
   final Map<String, List<Object>> appends = new LinkedHashMap<>();
 
   final List<Read> reads = new ArrayList<>();
 
-  /** Why it contradicts itself; null when it does not. */
-  @Nullable String contradiction;
+  /** A description of the transaction's internal inconsistency, or null if there is none. */
+  @Nullable String internalAnomaly;
 
   AppendTransaction(Operation operation) {
     this.operation = operation;
-    var micros = operation.ok() ? operation.result() : operation.argument();
-    for (var element : micros instanceof List<?> list ? list : List.of()) {
+    var microOperations = operation.ok() ? operation.result() : operation.argument();
+    for (var element : microOperations instanceof List<?> list ? list : List.of()) {
       if (element instanceof List<?> micro) {
         add(String.valueOf(micro.get(0)), String.valueOf(micro.get(1)), micro.get(2));
       }
     }
   }
 
-  private void add(String what, String key, @Nullable Object value) {
-    if (what.equals("append") && value != null) {
+  private void add(String function, String key, @Nullable Object value) {
+    if (function.equals("append") && value != null) {
       appends.computeIfAbsent(key, absent -> new ArrayList<>()).add(value);
     } else if (operation.ok()) {
       read(key, value instanceof List<?> list ? list : List.of());
@@ -45,19 +45,20 @@ final class AppendTransaction {
   }
 
   /**
-   * A transaction reads its own appends at the end of the list, and before them always the same.
+   * Records a read and checks internal consistency: the list must end with the transaction's own
+   * appends, and the preceding elements must be the same in every read.
    */
   private void read(String key, List<?> list) {
     var own = appends.getOrDefault(key, List.of());
     var others = list.size() - own.size();
     if (others < 0 || !list.subList(others, list.size()).equals(own)) {
-      contradiction = "its read of " + key + " does not end with what it had appended itself";
+      internalAnomaly = "its read of " + key + " does not end with its own appends";
       return;
     }
     var before = List.copyOf(list.subList(0, others));
     for (var read : reads) {
       if (read.key().equals(key) && !read.elements().equals(before)) {
-        contradiction = "it reads " + key + " twice and differently";
+        internalAnomaly = "two reads of " + key + " return different lists";
         return;
       }
     }

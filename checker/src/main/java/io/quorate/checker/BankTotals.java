@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Money moves between accounts and never comes or goes: every reading of all balances has the same
- * total, and the same accounts, as the first. Otherwise a transfer was seen, or done, by half.
- * Jepsen's bank test. At most ten violations.
+ * Implements Jepsen's bank test. Transfers only move money between accounts, so every read of all
+ * balances must have the same total and the same accounts as the first read. A difference means
+ * that a transfer was partially applied or partially observed. Reports at most ten violations.
  */
 public final class BankTotals implements Checker {
-  private static final int ENOUGH = 10;
+  private static final int MAX_VIOLATIONS = 10;
 
   @Override
   public String name() {
@@ -23,31 +23,31 @@ public final class BankTotals implements Checker {
   @Override
   public CheckResult check(History history) {
     var report = new CheckResult.Builder(name());
-    var readings =
+    var reads =
         history.operations(OperationKind.BALANCES).stream()
             .filter(Operation::ok)
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
-    report.looked(readings.size());
-    readings.stream()
+    report.addChecked(reads.size());
+    reads.stream()
         .skip(1)
-        .filter(each -> differs(readings.get(0), each))
-        .limit(ENOUGH)
+        .filter(each -> differs(reads.get(0), each))
+        .limit(MAX_VIOLATIONS)
         .forEach(
             each ->
                 report.violation(
                     new Violation(
                         "bank-total",
                         null,
-                        List.of(readings.get(0), each),
-                        "%s adds up to %d over %d accounts, but it was %d over %d on line %d: a transfer took effect by half"
+                        List.of(reads.get(0), each),
+                        "%s has a total of %d in %d accounts, but the total was %d in %d accounts on line %d: a transfer was not atomic"
                             .formatted(
                                 each.describe(),
                                 total(each),
                                 balances(each).size(),
-                                total(readings.get(0)),
-                                balances(readings.get(0)).size(),
-                                readings.get(0).invokeLine()))));
+                                total(reads.get(0)),
+                                balances(reads.get(0)).size(),
+                                reads.get(0).invokeLine()))));
     return report.build();
   }
 
@@ -56,11 +56,11 @@ public final class BankTotals implements Checker {
         || !balances(first).keySet().equals(balances(other).keySet());
   }
 
-  private static long total(Operation reading) {
-    return balances(reading).values().stream().mapToLong(each -> (Long) each).sum();
+  private static long total(Operation read) {
+    return balances(read).values().stream().mapToLong(each -> (Long) each).sum();
   }
 
-  private static Map<?, ?> balances(Operation reading) {
-    return reading.result() instanceof Map<?, ?> map ? map : Map.of();
+  private static Map<?, ?> balances(Operation read) {
+    return read.result() instanceof Map<?, ?> map ? map : Map.of();
   }
 }

@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A read that claims to be at most so many milliseconds old returns nothing that was overwritten,
- * and acknowledged, earlier than that before the read began. Whatever its consistency: it is the
- * claim that is checked. At most one violation per key.
+ * Checks the staleness that reads report. A read that claims to be at most <i>n</i> ms stale must
+ * not return a value that was overwritten by a write acknowledged more than <i>n</i> ms before the
+ * read began. The claim is checked regardless of the read's consistency level. Reports at most one
+ * violation per key.
  */
 public final class BoundedStaleness implements Checker {
   @Override
@@ -32,8 +33,8 @@ public final class BoundedStaleness implements Checker {
     if (claims.isEmpty()) {
       return;
     }
-    report.looked(claims.size());
-    var acknowledged = new Acknowledged(operations);
+    report.addChecked(claims.size());
+    var acknowledged = new AcknowledgedWriteIndex(operations);
     for (var read : claims) {
       var bound = read.details().stalenessMs();
       if (bound == null || bound < 0 || !read.f().equals(OperationKind.READ)) {

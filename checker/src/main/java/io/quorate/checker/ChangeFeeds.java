@@ -12,14 +12,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change feed delivers each change once, in order, without gaps. A change is named by the index
- * of its log entry and its position there, from 0. A feed is what one session receives from one
- * {@code key} (null: everything). What the feeds of one key deliver between their first and last
- * change must agree: a change that only some deliver is a gap in the others. At most one violation
- * of each kind per feed.
+ * Checks that change feeds deliver each change exactly once, in order and without gaps.
+ *
+ * <p>A change is identified by the index of its log entry and its zero-based position in that
+ * entry. A feed is the sequence of changes that one session receives for one {@code key}, or for
+ * all keys if {@code key} is null. Feeds of the same key must agree between their first and last
+ * change: a change that only some of them deliver is a gap in the rest. Reports at most one
+ * violation of each kind per feed.
  */
 public final class ChangeFeeds implements Checker {
-  /** Where a change stands. */
+  /** Identifies a change by its log index and its position within the log entry. */
   public record Change(long index, long position) implements Comparable<Change> {
     @Override
     public int compareTo(Change other) {
@@ -58,8 +60,8 @@ public final class ChangeFeeds implements Checker {
     }
     byKey.forEach(
         (key, feeds) -> {
-          feeds.values().forEach(feed -> order(key, feed, report));
-          agreement(key, feeds, report);
+          feeds.values().forEach(feed -> checkOrder(key, feed, report));
+          checkAgreement(key, feeds, report);
         });
     return report.build();
   }
@@ -76,8 +78,8 @@ public final class ChangeFeeds implements Checker {
     return found;
   }
 
-  private static void order(String key, List<Delivery> feed, CheckResult.Builder report) {
-    report.looked(feed.size());
+  private static void checkOrder(String key, List<Delivery> feed, CheckResult.Builder report) {
+    report.addChecked(feed.size());
     @Nullable Delivery before = null;
     var kinds = new ArrayList<String>();
     for (var delivery : feed) {
@@ -96,17 +98,21 @@ public final class ChangeFeeds implements Checker {
     }
   }
 
-  /** What is wrong with a change that follows another; "" = nothing. */
+  /**
+   * Returns the kind of violation if {@code change} must not follow {@code before}, or an empty
+   * string if the order is valid.
+   */
   private static String kind(Change before, Change change) {
     var order = change.compareTo(before);
     if (order <= 0) {
       return order == 0 ? "feed-duplicate" : "feed-order";
     }
-    // A feed of one prefix sees only some positions of an entry; agreement() judges those.
+    // A prefix feed sees only some positions of an entry, so gaps are left to the cross-feed
+    // check.
     return "";
   }
 
-  private static void agreement(
+  private static void checkAgreement(
       String key, Map<String, List<Delivery>> feeds, CheckResult.Builder report) {
     var all = new TreeMap<Change, Delivery>();
     feeds.values().forEach(feed -> feed.forEach(each -> all.putIfAbsent(each.change(), each)));
@@ -130,13 +136,16 @@ public final class ChangeFeeds implements Checker {
                 "change %s, which another feed delivered, is missing before change %s"
                     .formatted(gap.getKey(), next.getKey())));
       } else if (key.isEmpty()) {
-        positions(delivered, report);
+        checkPositions(delivered, report);
       }
     }
   }
 
-  /** Of a feed of everything: the positions of an entry follow each other from 0. */
-  private static void positions(Map<Change, Delivery> delivered, CheckResult.Builder report) {
+  /**
+   * Checks that an unfiltered feed delivers the positions of each log entry consecutively, starting
+   * at 0.
+   */
+  private static void checkPositions(Map<Change, Delivery> delivered, CheckResult.Builder report) {
     @Nullable Delivery before = null;
     for (var delivery : delivered.values()) {
       var change = delivery.change();
@@ -150,7 +159,7 @@ public final class ChangeFeeds implements Checker {
                   "",
                   before.batch(),
                   delivery.batch(),
-                  "change %s follows change %s, so the one at position %d is missing"
+                  "change %s follows change %s, so the change at position %d is missing"
                       .formatted(change, before.change(), expected)));
           return;
         }
@@ -160,11 +169,11 @@ public final class ChangeFeeds implements Checker {
   }
 
   private static Violation violation(
-      String kind, String key, Operation one, Operation other, String why) {
+      String kind, String key, Operation one, Operation other, String explanation) {
     return new Violation(
         kind,
         key.isEmpty() ? null : key,
         List.of(one, other),
-        why + " (lines " + one.invokeLine() + " and " + other.invokeLine() + ")");
+        explanation + " (lines " + one.invokeLine() + " and " + other.invokeLine() + ")");
   }
 }

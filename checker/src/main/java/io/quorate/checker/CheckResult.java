@@ -4,12 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one checker found.
+ * The result of running one checker on a history.
  *
- * @param operations how many it looked at
- * @param violations what is surely wrong
- * @param unknowns what it could not decide, each in a sentence; then nothing is proven, whatever
- *     stands above
+ * @param checker the name of the checker
+ * @param operations the number of operations checked
+ * @param violations the definite violations
+ * @param unknowns one sentence for each case that the checker could not decide; if there are any,
+ *     an empty list of violations does not prove the history valid
  */
 public record CheckResult(
     String checker, long operations, List<Violation> violations, List<String> unknowns) {
@@ -18,12 +19,15 @@ public record CheckResult(
     unknowns = List.copyOf(unknowns);
   }
 
-  /** Whether the promise was kept, and that is certain. */
-  public boolean holds() {
+  /**
+   * Returns whether the history is definitely valid: there are no violations and no undecided
+   * cases.
+   */
+  public boolean isValid() {
     return violations.isEmpty() && unknowns.isEmpty();
   }
 
-  /** Collects a report. */
+  /** Accumulates a result. Not thread-safe. */
   static final class Builder {
     private final String checker;
     private final List<Violation> violations = new ArrayList<>();
@@ -34,16 +38,16 @@ public record CheckResult(
       this.checker = checker;
     }
 
-    void looked(long more) {
-      operations += more;
+    void addChecked(long count) {
+      operations += count;
     }
 
     void violation(Violation violation) {
       violations.add(violation);
     }
 
-    void unknown(String why) {
-      unknowns.add(why);
+    void unknown(String reason) {
+      unknowns.add(reason);
     }
 
     CheckResult build() {

@@ -3,15 +3,21 @@ package io.quorate.checker;
 import io.quorate.checker.history.History;
 import java.util.List;
 
-/** Looks for breaches of one promise. Without state: for all threads. */
+/**
+ * Checks a history for violations of one consistency guarantee. Implementations are stateless and
+ * thread-safe.
+ */
 public interface Checker {
-  /** As it is named in reports and on the command line. */
+  /** Returns the name used in reports and on the command line. */
   String name();
 
-  /** Looks at what it understands of a history and ignores the rest. */
+  /** Checks the operations that are relevant to this checker and ignores all others. */
   CheckResult check(History history);
 
-  /** All that need nothing but the history, for registers that began as {@code initial} says. */
+  /**
+   * Returns all checkers that need no input other than the history and the initial state of its
+   * keys.
+   */
   static List<Checker> all(InitialState initial) {
     return List.of(
         new LinearizableRegisters(initial),

@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Counters, which begin at 0: a read returns at least what had been acknowledged when it began and
- * at most what had been invoked when it ended. Less is a lost acknowledged write, more is a write
- * that was applied twice (or one that was reported as failed). As Jepsen's counter checker. At most
- * one violation of each kind per key.
+ * Checks counters that start at 0, like Jepsen's counter checker. A read must return at least the
+ * sum of the adds acknowledged before it began, and at most the sum of the adds invoked before it
+ * completed. A lower value indicates a lost write. A higher value indicates that an add was applied
+ * twice, or was applied although it was reported as failed. Reports at most one violation of each
+ * kind per key.
  */
 public final class Counters implements Checker {
   private final InitialState initial;
@@ -36,7 +37,7 @@ public final class Counters implements Checker {
               var adds =
                   operations.stream().filter(each -> each.f().equals(OperationKind.ADD)).toList();
               if (!adds.isEmpty()) {
-                report.looked(operations.size());
+                report.addChecked(operations.size());
                 check(key, adds, operations, report);
               }
             });
@@ -46,15 +47,15 @@ public final class Counters implements Checker {
   private void check(
       String key, List<Operation> adds, List<Operation> operations, CheckResult.Builder report) {
     if (initial == InitialState.UNKNOWN) {
-      report.unknown("key " + key + ": a counter whose initial value is unknown cannot be judged");
+      report.unknown("key " + key + ": cannot check a counter whose initial value is unknown");
       return;
     }
     var acknowledged = adds.stream().filter(Operation::ok).toList();
     var possible = adds.stream().filter(each -> each.outcome() != Outcome.FAIL).toList();
-    var surelyUp = new Sums(acknowledged, 1, Operation::returnedAt);
-    var surelyDown = new Sums(acknowledged, -1, Operation::returnedAt);
-    var perhapsUp = new Sums(possible, 1, Operation::invokedAt);
-    var perhapsDown = new Sums(possible, -1, Operation::invokedAt);
+    var definiteIncrements = new PrefixSums(acknowledged, 1, Operation::returnedAt);
+    var definiteDecrements = new PrefixSums(acknowledged, -1, Operation::returnedAt);
+    var possibleIncrements = new PrefixSums(possible, 1, Operation::invokedAt);
+    var possibleDecrements = new PrefixSums(possible, -1, Operation::invokedAt);
     var lost = false;
     var twice = false;
     for (var read : operations) {
@@ -62,36 +63,40 @@ public final class Counters implements Checker {
         continue;
       }
       var value = read.result() instanceof Long number ? number : 0;
-      var least = surelyUp.before(read.invokedAt()) + perhapsDown.before(read.returnedAt() + 1);
-      var most = surelyDown.before(read.invokedAt()) + perhapsUp.before(read.returnedAt() + 1);
-      if (value < least && !lost) {
+      var lowerBound =
+          definiteIncrements.before(read.invokedAt())
+              + possibleDecrements.before(read.returnedAt() + 1);
+      var upperBound =
+          definiteDecrements.before(read.invokedAt())
+              + possibleIncrements.before(read.returnedAt() + 1);
+      if (value < lowerBound && !lost) {
         lost = true;
         report.violation(
             new Violation(
                 "lost-write",
                 key,
                 List.of(read),
-                "%s returned %d, but what was acknowledged before it adds up to at least %d: an acknowledged add is lost"
-                    .formatted(read.describe(), value, least)));
-      } else if (value > most && !twice) {
+                "%s returned %d, but the adds acknowledged before it sum to at least %d: an acknowledged add is lost"
+                    .formatted(read.describe(), value, lowerBound)));
+      } else if (value > upperBound && !twice) {
         twice = true;
         report.violation(
             new Violation(
                 "duplicate-application",
                 key,
                 List.of(read),
-                "%s returned %d, but all that was ever asked before it ended adds up to at most %d: an add was applied twice, or one that had failed"
-                    .formatted(read.describe(), value, most)));
+                "%s returned %d, but the adds invoked before it completed sum to at most %d: an add was applied twice, or a failed add was applied"
+                    .formatted(read.describe(), value, upperBound)));
       }
     }
   }
 
-  /** Sums of the amounts of one sign, by time. */
-  private static final class Sums {
+  /** Prefix sums of either the positive or the negative adds, ordered by time. */
+  private static final class PrefixSums {
     private final long[] times;
     private final long[] sums;
 
-    Sums(List<Operation> adds, int sign, ToLongFunction<Operation> time) {
+    PrefixSums(List<Operation> adds, int sign, ToLongFunction<Operation> time) {
       var sorted =
           adds.stream()
               .filter(add -> Long.signum(amount(add)) == sign)

@@ -10,23 +10,26 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions, from 0, and why one must come before another. Finds cycles. */
+/**
+ * A directed graph of dependencies between transactions, which are numbered from 0. Supports cycle
+ * detection.
+ */
 final class DependencyGraph {
-  /** Adya's dependencies, and real time. */
+  /** The edge types: Adya's three dependencies, and real-time order. */
   enum Kind {
-    /** Wrote what the other one wrote after it. */
+    /** Write-write dependency: the target overwrote a write of the source. */
     WW("wrote before the write of"),
-    /** Wrote what the other one read. */
+    /** Write-read dependency: the target read a write of the source. */
     WR("was read by"),
-    /** Read what the other one then overwrote. */
+    /** Read-write anti-dependency: the target overwrote a value that the source read. */
     RW("did not see the write of"),
-    /** Had returned before the other one was invoked. */
+    /** Real-time order: the source completed before the target was invoked. */
     RT("had returned before the invocation of");
 
-    final String words;
+    final String phrase;
 
-    Kind(String words) {
-      this.words = words;
+    Kind(String phrase) {
+      this.phrase = phrase;
     }
   }
 
@@ -46,7 +49,10 @@ final class DependencyGraph {
     }
   }
 
-  /** Of each strongly connected component over these kinds, a shortest cycle through its first. */
+  /**
+   * Returns one cycle for each strongly connected component of the subgraph with the given edge
+   * kinds: a shortest cycle through the component's first node.
+   */
   List<List<Integer>> cycles(EnumSet<Kind> kinds) {
     var component = components(kinds);
     var done = new boolean[edges.size()];
@@ -58,13 +64,16 @@ final class DependencyGraph {
     for (var node = 0; node < component.length; node++) {
       if (size[component[node]] > 1 && !done[component[node]]) {
         done[component[node]] = true;
-        cycles.add(shortest(node, component, kinds));
+        cycles.add(shortestCycle(node, component, kinds));
       }
     }
     return cycles;
   }
 
-  /** The first edge between two nodes over these kinds, in the order of the kinds. */
+  /**
+   * Returns the kind of the edge between two nodes, considering only {@code kinds}. If there are
+   * several edges, returns the kind that is declared first.
+   */
   Kind kind(int from, int to, Set<Kind> kinds) {
     return edges.get(from).stream()
         .filter(edge -> edge.to() == to && kinds.contains(edge.kind()))
@@ -73,7 +82,7 @@ final class DependencyGraph {
         .orElseThrow();
   }
 
-  private List<Integer> shortest(int start, int[] component, Set<Kind> kinds) {
+  private List<Integer> shortestCycle(int start, int[] component, Set<Kind> kinds) {
     Map<Integer, Integer> from = new HashMap<>();
     var queue = new ArrayDeque<Integer>();
     queue.add(start);
@@ -105,7 +114,10 @@ final class DependencyGraph {
     return List.copyOf(path);
   }
 
-  /** Tarjan, "Depth-first search and linear graph algorithms" (1972), without recursion. */
+  /**
+   * Computes the strongly connected components with an iterative version of the algorithm in
+   * Tarjan, "Depth-first search and linear graph algorithms" (1972).
+   */
   private int[] components(Set<Kind> kinds) {
     var count = edges.size();
     var number = new int[count];

@@ -1,9 +1,9 @@
 package io.quorate.checker;
 
-/** What registers held before the history began. */
+/** The assumed state of the registers at the start of a history. */
 public enum InitialState {
-  /** Nothing: the keys did not exist. Jepsen's convention. */
+  /** No key exists. This is Jepsen's convention. */
   ABSENT,
-  /** Anything: the program met keys that others had written. */
+  /** Keys may hold any value, because other clients may have written them earlier. */
   UNKNOWN
 }

@@ -11,20 +11,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks by leases. Nobody holds a lock while another surely does: from the acknowledged {@code
- * acquire} to the holder's {@code release}, or to the time {@code until} which the holder relied
- * on, whichever is first. Fencing numbers grow from one grant to the next, and a write that carries
- * a {@code fence} is not accepted after one with a higher fence was (Kleppmann, "How to do
- * distributed locking", 2016).
+ * Checks lease-based locks for mutual exclusion and fencing.
+ *
+ * <p>A client definitely holds a lock from the acknowledgment of its {@code acquire} until its
+ * {@code release} or its lease deadline {@code until}, whichever comes first. No other client may
+ * hold the lock during that interval. Fencing tokens must increase from one grant to the next, and
+ * a write with a {@code fence} must not be accepted after a write with a higher one (Kleppmann,
+ * "How to do distributed locking", 2016).
  */
 public final class LeaseExclusion implements Checker {
-  /** Surely held from the grant's return to {@code end}. */
+  /**
+   * The interval during which a lock was definitely held, from the completion of {@code grant} to
+   * {@code end}.
+   */
   private record Hold(Operation grant, long end) {
     /**
-     * Of one that returned no earlier. A grant whose reply came when its time was over was held by
-     * nobody then, and may have ended before this one began; unless it was asked for meanwhile.
+     * Returns whether this hold conflicts with {@code later}, whose grant completed no earlier than
+     * this one. If {@code later} had already expired when its response arrived, it may have ended
+     * before this hold began, so it conflicts only if it was requested during this hold.
      */
-    boolean excludes(Hold later) {
+    boolean conflictsWith(Hold later) {
       Operation other = later.grant;
       return end > other.returnedAt()
           && (later.end >= other.returnedAt() || other.invokedAt() > grant.returnedAt());
@@ -43,34 +49,34 @@ public final class LeaseExclusion implements Checker {
         .byKey()
         .forEach(
             (key, operations) -> {
-              exclusion(key, operations, report);
-              fencedWrites(key, operations, report);
+              checkExclusion(key, operations, report);
+              checkFencedWrites(key, operations, report);
             });
     return report.build();
   }
 
-  private static void exclusion(
+  private static void checkExclusion(
       String key, List<Operation> operations, CheckResult.Builder report) {
     var grants =
         operations.stream()
             .filter(each -> each.f().equals(OperationKind.ACQUIRE) && each.ok())
             .sorted(Comparator.comparingLong(Operation::returnedAt))
             .toList();
-    report.looked(grants.size());
+    report.addChecked(grants.size());
     @Nullable Hold holder = null;
     for (var hold : holds(grants, operations)) {
-      if (holder != null && holder.excludes(hold)) {
+      if (holder != null && holder.conflictsWith(hold)) {
         report.violation(
             new Violation(
                 "mutual-exclusion",
                 key,
                 List.of(holder.grant(), hold.grant()),
-                "%s was granted while %s still held the lock: two holders at once"
+                "%s was granted while %s still held the lock: the lock had two holders"
                     .formatted(hold.grant().describe(), holder.grant().describe())));
       }
       holder = holder == null || hold.end() > holder.end() ? hold : holder;
     }
-    fences(key, grants, report);
+    checkFences(key, grants, report);
   }
 
   private static List<Hold> holds(List<Operation> grants, List<Operation> operations) {
@@ -88,7 +94,7 @@ public final class LeaseExclusion implements Checker {
               .mapToLong(Operation::invokedAt)
               .filter(time -> time >= grant.returnedAt())
               .min()
-              // Who says neither how long nor when it stopped is not surely holding anything.
+              // Without a deadline or a release, the lock is not known to be held for any time.
               .orElse(until == null ? grant.returnedAt() : Long.MAX_VALUE);
       holds.add(new Hold(grant, until == null ? released : Math.min(until, released)));
     }
@@ -99,7 +105,7 @@ public final class LeaseExclusion implements Checker {
     return operation.source() + "#" + operation.process();
   }
 
-  private static void fences(String key, List<Operation> grants, CheckResult.Builder report) {
+  private static void checkFences(String key, List<Operation> grants, CheckResult.Builder report) {
     var owners = new LinkedHashMap<Long, Operation>();
     for (var grant : grants) {
       var fence = fence(grant);
@@ -114,15 +120,15 @@ public final class LeaseExclusion implements Checker {
                     .formatted(same.describe(), grant.describe(), fence)));
       }
     }
-    ordered(
+    checkFenceOrder(
         key,
         owners.values(),
         "fence-order",
-        "%s was granted with fence %d after %s had been granted with the higher %d",
+        "%s was granted with fence %d after %s had been granted with the higher fence %d",
         report);
   }
 
-  private static void fencedWrites(
+  private static void checkFencedWrites(
       String key, List<Operation> operations, CheckResult.Builder report) {
     var writes =
         operations.stream()
@@ -130,22 +136,25 @@ public final class LeaseExclusion implements Checker {
                 each -> each.f().equals(OperationKind.WRITE) && each.ok() && fence(each) != null)
             .sorted(Comparator.comparingLong(Operation::returnedAt))
             .toList();
-    report.looked(writes.size());
-    ordered(
+    report.addChecked(writes.size());
+    checkFenceOrder(
         key,
         writes,
         "fenced-write",
-        "%s was accepted with fence %d after %s had been accepted with the higher %d: a former"
-            + " holder still writes",
+        "%s was accepted with fence %d after %s had been accepted with the higher fence %d: a"
+            + " former holder can still write",
         report);
   }
 
-  /** The fences of operations that do not overlap must not go down; they come by return. */
-  private static void ordered(
+  /**
+   * Checks that fencing tokens do not decrease between non-overlapping operations. {@code
+   * operations} must be sorted by completion time.
+   */
+  private static void checkFenceOrder(
       String key,
       Iterable<Operation> operations,
       String kind,
-      String why,
+      String messageFormat,
       CheckResult.Builder report) {
     var byReturn = new ArrayList<Operation>();
     operations.forEach(byReturn::add);
@@ -164,7 +173,8 @@ public final class LeaseExclusion implements Checker {
                 kind,
                 key,
                 List.of(highest, later),
-                why.formatted(later.describe(), value(later), highest.describe(), value(highest))));
+                messageFormat.formatted(
+                    later.describe(), value(later), highest.describe(), value(highest))));
       }
     }
   }
@@ -174,7 +184,10 @@ public final class LeaseExclusion implements Checker {
     return fence == null ? 0 : fence;
   }
 
-  /** The field, or else the number that an acquire returned. */
+  /**
+   * Returns the operation's fencing token: its {@code fence} field, or else the result of an
+   * acquire. Returns null if it has neither.
+   */
   private static @Nullable Long fence(Operation operation) {
     var field = operation.details().fence();
     return field == null

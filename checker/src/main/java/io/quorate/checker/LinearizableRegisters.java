@@ -15,16 +15,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Linearizability of each key by itself, as a register with read, write, compare-and-set and delete
- * (Herlihy &amp; Wing, "Linearizability", 1990, whose locality theorem lets keys be judged one by
- * one). A write that expected a version must have directly followed the one that made it, if that
- * is known. Reads that claim a weaker consistency are left to other checkers, keys of counters too.
+ * Checks that each key is a linearizable register with read, write, compare-and-set and delete
+ * operations. Keys are checked independently, which the locality theorem allows (Herlihy &amp;
+ * Wing, "Linearizability", 1990). A write with an expected version must directly follow the write
+ * that created that version, if that write is known. Counter keys and reads at weaker consistency
+ * levels are left to other checkers.
  *
- * <p>The answer is exact: a history is called linearizable when an order was found that explains
- * all of it, violated when there is none, unknown when the budget was used up.
+ * <p>The result is exact. A history is linearizable if the search finds a linearization, violated
+ * if none exists, and unknown if the search exceeds its budget.
  */
 public final class LinearizableRegisters implements Checker {
-  /** Choices per key: a few seconds. */
+  /** The default limit on search steps per key, which corresponds to a few seconds. */
   public static final long DEFAULT_BUDGET = 20_000_000;
 
   private final InitialState initial;
@@ -34,7 +35,7 @@ public final class LinearizableRegisters implements Checker {
     this(initial, DEFAULT_BUDGET);
   }
 
-  /** {@code budget} bounds the search of each key, in choices. */
+  /** Creates a checker that takes at most {@code budget} search steps per key. */
   public LinearizableRegisters(InitialState initial, long budget) {
     this.initial = initial;
     this.budget = budget;
@@ -53,28 +54,29 @@ public final class LinearizableRegisters implements Checker {
         .forEach(
             (key, all) -> {
               var relevant = Registers.linearizable(all);
-              report.looked(relevant.size());
+              report.addChecked(relevant.size());
               if (!relevant.isEmpty()) {
                 check(key, relevant, report);
               }
             });
     if (history.allDropped()) {
-      report.unknown("the recorder dropped operations of too many keys: no key can be judged");
+      report.unknown("the recorder dropped operations of too many keys: no key can be checked");
     }
     for (var key : history.droppedKeys()) {
-      report.unknown("key " + key + ": the recorder dropped operations, it cannot be judged");
+      report.unknown(
+          "key " + key + ": the recorder dropped operations, so the key cannot be checked");
     }
     return report.build();
   }
 
   private void check(String key, List<Operation> operations, CheckResult.Builder report) {
-    var plain = claims(key, operations);
-    if (plain.isPresent()) {
-      report.violation(plain.get());
+    var directViolation = checkWithoutSearch(key, operations);
+    if (directViolation.isPresent()) {
+      report.violation(directViolation.get());
       return;
     }
     var register = Register.of(key, operations, initial);
-    RegisterSearch.Stuck stuck = null;
+    RegisterSearch.DeadEnd deadEnd = null;
     for (var state : initialStates(register)) {
       var search = new RegisterSearch(register, state, budget);
       var verdict = search.run();
@@ -85,20 +87,24 @@ public final class LinearizableRegisters implements Checker {
         report.unknown(
             String.format(
                 Locale.ROOT,
-                "key %s: unknown: budget exceeded: %,d choices did not settle its %,d operations",
+                "key %s: unknown: budget exceeded: %,d search steps were not enough for %,d"
+                    + " operations",
                 key,
                 budget,
                 operations.size()));
         return;
       }
-      var found = Objects.requireNonNull(search.stuck());
-      stuck = stuck == null || found.taken() > stuck.taken() ? found : stuck;
+      var found = Objects.requireNonNull(search.deadEnd());
+      deadEnd = deadEnd == null || found.linearized() > deadEnd.linearized() ? found : deadEnd;
     }
-    report.violation(violation(key, Objects.requireNonNull(stuck)));
+    report.violation(violation(key, Objects.requireNonNull(deadEnd)));
   }
 
-  /** What can be told without a search, and then in better words. */
-  private Optional<Violation> claims(String key, List<Operation> operations) {
+  /**
+   * Looks for violations that can be found without a search, which allows a more specific
+   * explanation.
+   */
+  private Optional<Violation> checkWithoutSearch(String key, List<Operation> operations) {
     var versions = new VersionClaims(key, operations).violation();
     return versions.isPresent() || initial == InitialState.UNKNOWN
         ? versions
@@ -130,8 +136,8 @@ public final class LinearizableRegisters implements Checker {
                 key,
                 List.of(read),
                 read.describe()
-                    + " returned a value that nobody wrote; if the key existed before the recording"
-                    + " began, say that its initial state is unknown"));
+                    + " returned a value that was never written; if the key existed before the"
+                    + " recording began, set the initial state to unknown"));
       }
       if (!writer.mutates()) {
         return Optional.of(
@@ -148,7 +154,10 @@ public final class LinearizableRegisters implements Checker {
     return Optional.empty();
   }
 
-  /** ABSENT; or everything that is observed before the first mutation must have happened. */
+  /**
+   * Returns the initial states to search from. If the initial state is unknown, these are all
+   * states observed before the first mutation definitely took effect, plus one unobserved state.
+   */
   private Set<Integer> initialStates(Register register) {
     var states = new LinkedHashSet<Integer>();
     if (initial == InitialState.ABSENT) {
@@ -156,45 +165,49 @@ public final class LinearizableRegisters implements Checker {
       return states;
     }
     var first = Long.MAX_VALUE;
-    for (var i = 0; i < register.done.length; i++) {
+    for (var i = 0; i < register.acknowledged.length; i++) {
       if (register.produces[i] != Register.NONE) {
-        first = Math.min(first, register.done[i].returnedAt());
+        first = Math.min(first, register.acknowledged[i].returnedAt());
       }
     }
-    for (var i = 0; i < register.done.length && register.done[i].invokedAt() <= first; i++) {
+    for (var i = 0;
+        i < register.acknowledged.length && register.acknowledged[i].invokedAt() <= first;
+        i++) {
       if (register.observes[i] != Register.NONE) {
         states.add(register.observes[i]);
       }
     }
-    states.add(register.states); // something that nobody ever saw
+    states.add(register.states); // a state that is never observed
     return states;
   }
 
-  private static Violation violation(String key, RegisterSearch.Stuck stuck) {
+  private static Violation violation(String key, RegisterSearch.DeadEnd deadEnd) {
     var operations = new ArrayList<Operation>();
-    var after = stuck.after();
+    var after = deadEnd.after();
     if (after != null) {
       operations.add(after);
     }
-    operations.add(stuck.misfit());
-    return new Violation("not-linearizable", key, operations, why(stuck));
+    operations.add(deadEnd.blocked());
+    return new Violation("not-linearizable", key, operations, explain(deadEnd));
   }
 
-  private static String why(RegisterSearch.Stuck stuck) {
-    var after = stuck.after();
-    if (stuck.overwritten() && after != null) {
+  private static String explain(RegisterSearch.DeadEnd deadEnd) {
+    var after = deadEnd.after();
+    if (deadEnd.overwritten() && after != null) {
       return String.format(
           Locale.ROOT,
-          "no order explains it: %s observes what %s had replaced for good before it",
-          stuck.misfit().describe(),
+          "no linearization exists: %s observes a value that %s had already overwritten",
+          deadEnd.blocked().describe(),
           after.describe());
     }
     return String.format(
         Locale.ROOT,
-        "no order explains it: after %,d operations %s, and %s, which has to come next, does not"
-            + " fit",
-        stuck.taken(),
-        after == null ? "the key is still as it began" : "the last change is " + after.describe(),
-        stuck.misfit().describe());
+        "no linearization exists: after %,d operations %s, and %s, which must come next, is"
+            + " inconsistent with that state",
+        deadEnd.linearized(),
+        after == null
+            ? "the key is still in its initial state"
+            : "the last change is " + after.describe(),
+        deadEnd.blocked().describe());
   }
 }

@@ -17,17 +17,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Strict serializability of transactions that append to lists and read them, as Elle does it
- * (Kingsbury &amp; Alvaro, "Elle: inferring isolation anomalies from experimental observations",
- * 2020): unique elements make every read tell the whole order of writes, from which follow Adya's
- * dependencies (Adya, "Weak consistency", 1999); a cycle of them is an anomaly.
+ * Checks list-append transactions for strict serializability, following Elle (Kingsbury &amp;
+ * Alvaro, "Elle: inferring isolation anomalies from experimental observations", 2020). Because
+ * elements are unique, each read reveals the order of all preceding appends to its key. The checker
+ * derives Adya's dependencies from that order (Adya, "Weak consistency", 1999) and reports
+ * dependency cycles as anomalies.
  *
- * <p>Kinds: {@code G1a} aborted read, {@code G1b} intermediate read, {@code incompatible-order},
- * {@code internal}, {@code duplicate-application}, {@code never-written}, {@code lost-write},
- * {@code lost-update}; cycles {@code G0} of writes, {@code G1c} of writes and reads, {@code
- * G-single} with one anti-dependency, {@code G2} with several; and the same with {@code -realtime}
- * where only the order in time closes the cycle. Each cycle is reported once, under its gravest
- * name.
+ * <p>The non-cyclic anomalies are {@code G1a} (aborted read), {@code G1b} (intermediate read),
+ * {@code incompatible-order}, {@code internal}, {@code duplicate-application}, {@code
+ * never-written}, {@code lost-write} and {@code lost-update}. The cycles are {@code G0} (write
+ * dependencies only), {@code G1c} (write and read dependencies), {@code G-single} (one
+ * anti-dependency) and {@code G2} (several anti-dependencies). The suffix {@code -realtime} marks a
+ * cycle that requires a real-time edge. Each cycle is reported once, as its most severe anomaly.
  */
 public final class ListAppend implements Checker {
   @Override
@@ -40,18 +41,21 @@ public final class ListAppend implements Checker {
     var report = new CheckResult.Builder(name());
     var transactions =
         history.operations(OperationKind.TXN).stream().map(AppendTransaction::new).toList();
-    report.looked(transactions.size());
+    report.addChecked(transactions.size());
     if (!transactions.isEmpty()) {
       var orders = new ListOrders(transactions, report);
-      lostWrites(orders, report);
-      lostUpdates(transactions, report);
-      cycles(orders, report);
+      checkLostWrites(orders, report);
+      checkLostUpdates(transactions, report);
+      checkCycles(orders, report);
     }
     return report.build();
   }
 
-  /** An acknowledged append that the longest read lacks although it began later. */
-  private static void lostWrites(ListOrders orders, CheckResult.Builder report) {
+  /**
+   * Reports acknowledged appends that no read observed, although a read of the key began after the
+   * acknowledgment.
+   */
+  private static void checkLostWrites(ListOrders orders, CheckResult.Builder report) {
     var seen = new HashMap<String, Set<Object>>();
     var reported = new HashSet<Element>();
     var latest = new HashMap<String, AppendTransaction>();
@@ -73,15 +77,15 @@ public final class ListAppend implements Checker {
             if (reader == null || !transaction.operation.precedes(reader.operation)) {
               return;
             }
-            var there = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
+            var observed = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
             for (var value : values) {
-              if (!there.contains(value) && reported.add(new Element(key, value))) {
+              if (!observed.contains(value) && reported.add(new Element(key, value))) {
                 report.violation(
                     new Violation(
                         "lost-write",
                         key,
                         List.of(transaction.operation, reader.operation),
-                        "%s was acknowledged, but no read of %s ever found %s, not even %s, which began later"
+                        "%s was acknowledged, but no read of %s observed %s, not even %s, which began later"
                             .formatted(transaction.describe(), key, value, reader.describe())));
               }
             }
@@ -89,8 +93,8 @@ public final class ListAppend implements Checker {
     }
   }
 
-  /** Two that read the same state of a list and both appended to it. */
-  private static void lostUpdates(
+  /** Reports pairs of transactions that read the same state of a list and both appended to it. */
+  private static void checkLostUpdates(
       List<AppendTransaction> transactions, CheckResult.Builder report) {
     record State(String key, List<?> elements) {}
     var first = new HashMap<State, AppendTransaction>();
@@ -117,7 +121,7 @@ public final class ListAppend implements Checker {
     }
   }
 
-  private static void cycles(ListOrders orders, CheckResult.Builder report) {
+  private static void checkCycles(ListOrders orders, CheckResult.Builder report) {
     var committed =
         orders.transactions().stream()
             .filter(each -> each.operation.outcome() != Outcome.FAIL)
@@ -146,8 +150,8 @@ public final class ListAppend implements Checker {
     var numbers = new IdentityHashMap<AppendTransaction, Integer>();
     transactions.forEach(each -> numbers.put(each, numbers.size()));
     var graph = new DependencyGraph(transactions.size());
-    var unseen = unseen(transactions, orders);
-    unseen.forEach(
+    var unobservedWriters = unobservedWriters(transactions, orders);
+    unobservedWriters.forEach(
         (key, writers) -> {
           var order = writers(key, orders.order(key), orders, numbers);
           for (var i = 1; i < order.size(); i++) {
@@ -169,8 +173,8 @@ public final class ListAppend implements Checker {
           var next = order.subList(length, length + 1);
           add(graph, reader, writers(read.key(), next, orders, numbers).get(0), Kind.RW);
         } else {
-          // Whatever nobody has seen yet comes after all that was seen.
-          unseen
+          // Unobserved appends are ordered after all observed ones.
+          unobservedWriters
               .getOrDefault(read.key(), List.of())
               .forEach(later -> add(graph, reader, numbers.get(later), Kind.RW));
         }
@@ -180,25 +184,31 @@ public final class ListAppend implements Checker {
     return graph;
   }
 
-  /** By key, the acknowledged writers of which no read found anything; every key is there. */
-  private static Map<String, List<AppendTransaction>> unseen(
+  /**
+   * Returns, for each key, the committed transactions whose appends to that key were never
+   * observed. The map has an entry for every key that was appended to.
+   */
+  private static Map<String, List<AppendTransaction>> unobservedWriters(
       List<AppendTransaction> transactions, ListOrders orders) {
     var seen = new HashMap<String, Set<Object>>();
-    var unseen = new HashMap<String, List<AppendTransaction>>();
+    var unobservedWriters = new HashMap<String, List<AppendTransaction>>();
     for (var transaction : transactions) {
       transaction.appends.forEach(
           (key, values) -> {
             var known = seen.computeIfAbsent(key, absent -> new HashSet<>(orders.order(key)));
-            var writers = unseen.computeIfAbsent(key, absent -> new ArrayList<>());
+            var writers = unobservedWriters.computeIfAbsent(key, absent -> new ArrayList<>());
             if (transaction.operation.ok() && values.stream().noneMatch(known::contains)) {
               writers.add(transaction);
             }
           });
     }
-    return unseen;
+    return unobservedWriters;
   }
 
-  /** The numbers of those that appended these elements; null where nobody did. */
+  /**
+   * Returns the graph node of the transaction that appended each element, or null for an element
+   * without a known writer.
+   */
   private static List<@Nullable Integer> writers(
       String key,
       List<?> elements,
@@ -219,7 +229,10 @@ public final class ListAppend implements Checker {
     }
   }
 
-  /** Only the edges that no others imply: of those that returned, the last ones count. */
+  /**
+   * Adds the transitive reduction of the real-time order: each transaction gets edges only from the
+   * most recent transactions that completed before it was invoked.
+   */
   private static void addRealTime(DependencyGraph graph, List<AppendTransaction> transactions) {
     var byInvoke = new ArrayList<Integer>();
     for (var i = 0; i < transactions.size(); i++) {
@@ -259,18 +272,18 @@ public final class ListAppend implements Checker {
       int next = cycle.get((i + 1) % cycle.size());
       var kind = graph.kind(cycle.get(i), next, kinds);
       found.add(kind);
-      sentence.append(i == 0 ? " " : ", which ").append(kind.words).append(' ');
+      sentence.append(i == 0 ? " " : ", which ").append(kind.phrase).append(' ');
       sentence.append(transactions.get(next).describe());
     }
-    var readWrites = found.stream().filter(Kind.RW::equals).count();
+    var antiDependencies = found.stream().filter(Kind.RW::equals).count();
     var name =
-        readWrites > 1
+        antiDependencies > 1
             ? "G2"
-            : readWrites == 1 ? "G-single" : found.contains(Kind.WR) ? "G1c" : "G0";
+            : antiDependencies == 1 ? "G-single" : found.contains(Kind.WR) ? "G1c" : "G0";
     return new Violation(
         found.contains(Kind.RT) ? name + "-realtime" : name,
         null,
         cycle.stream().map(each -> transactions.get(each).operation).toList(),
-        "no order explains these transactions: " + sentence);
+        "these transactions form a dependency cycle: " + sentence);
   }
 }

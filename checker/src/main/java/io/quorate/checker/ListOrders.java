@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the reads of lists say of the order of appends: the longest read of a key has it, and every
- * other must be a prefix of that. Reports reads of what was aborted, intermediate, unknown, twice
- * there or in another order.
+ * Infers the version order of each list from its reads. The longest read of a key defines the
+ * order, and every other read must be a prefix of it. Reports aborted reads, intermediate reads,
+ * unknown or duplicate elements, and incompatible orders.
  */
 final class ListOrders {
-  private record Seen(AppendTransaction by, List<?> elements) {}
+  private record ObservedList(AppendTransaction reader, List<?> elements) {}
 
   final Map<Element, AppendTransaction> writers = new HashMap<>();
-  private final Map<String, Seen> longest = new LinkedHashMap<>();
+  private final Map<String, ObservedList> longest = new LinkedHashMap<>();
   private final List<AppendTransaction> transactions;
   private final CheckResult.Builder report;
 
@@ -28,7 +28,7 @@ final class ListOrders {
     transactions.forEach(this::checkReads);
   }
 
-  /** The order of a key's elements as far as anybody saw them. */
+  /** Returns the elements of the key's list in order, as far as they were observed. */
   List<?> order(String key) {
     var seen = longest.get(key);
     return seen == null ? List.of() : seen.elements();
@@ -41,7 +41,7 @@ final class ListOrders {
             var other = writers.putIfAbsent(new Element(key, value), transaction);
             if (other != null) {
               report.unknown(
-                  "%s and %s both append %s to %s: elements must be unique to be judged"
+                  "%s and %s both append %s to %s: elements must be unique to be checked"
                       .formatted(other.describe(), transaction.describe(), value, key));
             }
           }
@@ -49,19 +49,19 @@ final class ListOrders {
   }
 
   private void checkReads(AppendTransaction transaction) {
-    if (transaction.contradiction != null) {
+    if (transaction.internalAnomaly != null) {
       violation(
           "internal",
           "",
           transaction,
           transaction,
-          transaction.describe() + " contradicts itself: " + transaction.contradiction);
+          transaction.describe() + " is internally inconsistent: " + transaction.internalAnomaly);
     }
     for (var read : transaction.reads) {
       checkElements(transaction, read);
       var before = longest.get(read.key());
       if (before == null) {
-        longest.put(read.key(), new Seen(transaction, read.elements()));
+        longest.put(read.key(), new ObservedList(transaction, read.elements()));
         continue;
       }
       var isLonger = read.elements().size() > before.elements().size();
@@ -71,12 +71,12 @@ final class ListOrders {
         violation(
             "incompatible-order",
             read.key(),
-            before.by(),
+            before.reader(),
             transaction,
-            "%s and %s read %s in orders of which neither is a prefix of the other"
-                .formatted(before.by().describe(), transaction.describe(), read.key()));
+            "%s and %s read %s in incompatible orders: neither list is a prefix of the other"
+                .formatted(before.reader().describe(), transaction.describe(), read.key()));
       } else if (isLonger) {
-        longest.put(read.key(), new Seen(transaction, read.elements()));
+        longest.put(read.key(), new ObservedList(transaction, read.elements()));
       }
     }
   }
@@ -111,7 +111,7 @@ final class ListOrders {
                 + value
                 + " in "
                 + read.key()
-                + ", which nobody appended");
+                + ", but no transaction appended it");
       } else if (writer.failed()) {
         violation(
             "G1a",
@@ -147,13 +147,13 @@ final class ListOrders {
   }
 
   private void violation(
-      String kind, String key, AppendTransaction one, AppendTransaction other, String why) {
+      String kind, String key, AppendTransaction one, AppendTransaction other, String explanation) {
     report.violation(
         new Violation(
             kind,
             key.isEmpty() ? null : key,
             one == other ? List.of(one.operation) : List.of(one.operation, other.operation),
-            why));
+            explanation));
   }
 
   List<AppendTransaction> transactions() {

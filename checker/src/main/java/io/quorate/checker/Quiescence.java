@@ -1,22 +1,23 @@
 package io.quorate.checker;
 
 /**
- * Finds the quiescent points of a register at which its state is certain, whatever the order of
- * what came before: between them it can be searched piece by piece.
+ * Finds the quiescent points of a register's history at which the state is the same in every
+ * linearization. The segments between such points can be searched independently.
  */
 record Quiescence(Register register) {
 
   /**
-   * Marks the operation that comes first after each such point.
+   * Returns an array that marks the first operation after each quiescent point with a certain
+   * state.
    *
-   * <p>The state is certain when, since the point before, exactly one mutation may have been the
-   * last (or none was at all and it was certain there), and nothing that only may have happened
-   * produces a state that is observed after the point before.
+   * <p>The state is certain if two conditions hold. First, exactly one mutation since the previous
+   * quiescent point can be the last, or there was no mutation and the state was already certain.
+   * Second, no indeterminate operation produces a state that is observed after the previous point.
    */
   boolean[] certain() {
-    var done = register.done;
+    var done = register.acknowledged;
     var certain = new boolean[done.length + 1];
-    if (done.length == 0 || hasPerhapsCas()) {
+    if (done.length == 0 || hasIndeterminateCas()) {
       return certain;
     }
     var lastObserved = new int[register.states + 1];
@@ -28,7 +29,7 @@ record Quiescence(Register register) {
     var begin = 0;
     var wasCertain = true;
     var latestReturn = Long.MIN_VALUE;
-    var perhaps = 0;
+    var indeterminate = 0;
     var relevantUntil = 0;
     for (var i = 1; i < done.length; i++) {
       latestReturn = Math.max(latestReturn, done[i - 1].returnedAt());
@@ -36,12 +37,13 @@ record Quiescence(Register register) {
         continue;
       }
       for (;
-          perhaps < register.perhaps.length
-              && register.perhaps[perhaps].invokedAt() <= done[i].invokedAt();
-          perhaps++) {
-        relevantUntil = Math.max(relevantUntil, lastObserved[register.perhapsProduces[perhaps]]);
+          indeterminate < register.indeterminate.length
+              && register.indeterminate[indeterminate].invokedAt() <= done[i].invokedAt();
+          indeterminate++) {
+        relevantUntil =
+            Math.max(relevantUntil, lastObserved[register.indeterminateProduces[indeterminate]]);
       }
-      var last = possiblyLast(begin, i);
+      var last = countPossiblyLast(begin, i);
       wasCertain = relevantUntil <= begin && (last == 1 || (last == 0 && wasCertain));
       certain[i] = wasCertain;
       begin = i;
@@ -49,8 +51,8 @@ record Quiescence(Register register) {
     return certain;
   }
 
-  private boolean hasPerhapsCas() {
-    for (var observed : register.perhapsObserves) {
+  private boolean hasIndeterminateCas() {
+    for (var observed : register.indeterminateObserves) {
       if (observed != Register.NONE) {
         return true;
       }
@@ -58,17 +60,21 @@ record Quiescence(Register register) {
     return false;
   }
 
-  /** How many mutations of a piece no other one of it comes after. */
-  private int possiblyLast(int begin, int end) {
+  /**
+   * Returns the number of mutations in the segment that no other mutation in the segment follows in
+   * real time.
+   */
+  private int countPossiblyLast(int begin, int end) {
     var latest = Long.MIN_VALUE;
     for (var i = begin; i < end; i++) {
       if (register.produces[i] != Register.NONE) {
-        latest = register.done[i].invokedAt();
+        latest = register.acknowledged[i].invokedAt();
       }
     }
     var last = 0;
     for (var i = begin; i < end; i++) {
-      if (register.produces[i] != Register.NONE && register.done[i].returnedAt() >= latest) {
+      if (register.produces[i] != Register.NONE
+          && register.acknowledged[i].returnedAt() >= latest) {
         last++;
       }
     }

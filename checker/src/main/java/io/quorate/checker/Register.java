@@ -18,64 +18,73 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key's operations made ready for {@link RegisterSearch}: states are small numbers, what must
- * have happened is told from what may have.
+ * The operations on one key, preprocessed for {@link RegisterSearch}. States are encoded as small
+ * integers, and acknowledged operations are separated from indeterminate ones, whose outcome is
+ * unknown.
  *
- * <p>A state is a value; or, when every acknowledged write and every read of a value carries its
- * version, a version, which tells two writes of the same value apart and leaves the search nothing
- * to guess. Then a write of unknown outcome is the one behind a version that was read and that
- * nobody was acknowledged, or has never been seen and cannot matter.
+ * <p>A state is normally a value. If every acknowledged write and every read of a value carries a
+ * version, a state is a version instead. Versions distinguish writes of the same value, so the
+ * search does not have to guess. In that case an indeterminate write either accounts for a version
+ * that was read but never acknowledged, or was never observed and can be ignored.
  *
- * <p>A write that expected a version observes, as a cas does, what it replaced, as far as that is
- * known. One of unknown outcome counts as unconditional: that only asks less of the store, and what
- * it would observe is often unknown, too.
+ * <p>Like a compare-and-set, a write with an expected version observes the state that it replaced,
+ * if that state is known. An indeterminate write is treated as unconditional. This only makes the
+ * check more lenient, and the state that such a write would observe is often unknown as well.
  */
 final class Register {
   /** The state of an absent key. */
   static final int ABSENT = 0;
 
-  /** Neither observes nor produces. */
+  /** Marks an operation that observes no state, produces no state, or has no rank. */
   static final int NONE = -1;
 
   final String key;
 
-  /** What surely happened, by time of invocation. */
-  final Operation[] done;
+  /** The acknowledged operations, sorted by invocation time. */
+  final Operation[] acknowledged;
 
   final int[] observes;
   final int[] produces;
 
-  /** Place among the acknowledged writes by version, from 0; NONE = free. */
+  /**
+   * Each operation's zero-based position among the acknowledged writes in version order, or {@code
+   * NONE} if unconstrained.
+   */
   final int[] rank;
 
-  /** What may have happened, by time of invocation. */
-  final Operation[] perhaps;
+  /** The mutations whose outcome is unknown, sorted by invocation time. */
+  final Operation[] indeterminate;
 
-  final int[] perhapsObserves;
-  final int[] perhapsProduces;
-  final int[] perhapsRank;
+  final int[] indeterminateObserves;
+  final int[] indeterminateProduces;
+  final int[] indeterminateRank;
   final int states;
 
-  private Register(String key, Side done, Side perhaps, Map<Operation, Integer> ranks, int states) {
+  private Register(
+      String key,
+      Transitions acknowledged,
+      Transitions indeterminate,
+      Map<Operation, Integer> ranks,
+      int states) {
     this.key = key;
-    this.done = done.operations;
-    this.observes = done.observes;
-    this.produces = done.produces;
-    this.perhaps = perhaps.operations;
-    this.perhapsObserves = perhaps.observes;
-    this.perhapsProduces = perhaps.produces;
-    this.rank = ranks(this.done, ranks);
-    this.perhapsRank = ranks(this.perhaps, ranks);
+    this.acknowledged = acknowledged.operations;
+    this.observes = acknowledged.observes;
+    this.produces = acknowledged.produces;
+    this.indeterminate = indeterminate.operations;
+    this.indeterminateObserves = indeterminate.observes;
+    this.indeterminateProduces = indeterminate.produces;
+    this.rank = ranks(this.acknowledged, ranks);
+    this.indeterminateRank = ranks(this.indeterminate, ranks);
     this.states = states;
   }
 
-  /** What surely happened, or what may have: three arrays that belong together. */
-  private static final class Side {
+  /** Parallel arrays of operations and the states that they observe and produce. */
+  private static final class Transitions {
     final Operation[] operations;
     final int[] observes;
     final int[] produces;
 
-    Side(List<Operation> operations) {
+    Transitions(List<Operation> operations) {
       this.operations = operations.toArray(new Operation[0]);
       observes = new int[operations.size()];
       produces = new int[operations.size()];
@@ -86,26 +95,31 @@ final class Register {
     return Arrays.stream(operations).mapToInt(each -> ranks.getOrDefault(each, NONE)).toArray();
   }
 
-  /** Of operations that are reads, writes, cas and deletes of one key and did not fail. */
+  /**
+   * Builds a register from the reads, writes, compare-and-sets and deletes of one key. Failed
+   * operations are ignored.
+   */
   static Register of(String key, List<Operation> operations, InitialState initial) {
-    var done = new ArrayList<Operation>();
-    var perhaps = new ArrayList<Operation>();
+    var acknowledged = new ArrayList<Operation>();
+    var indeterminate = new ArrayList<Operation>();
     for (var operation : operations) {
       if (operation.ok()) {
-        done.add(operation);
+        acknowledged.add(operation);
       } else if (operation.mutates()) {
-        perhaps.add(operation);
+        indeterminate.add(operation);
       }
     }
     var byTime = Comparator.comparingLong(Operation::invokedAt);
-    done.sort(byTime);
-    perhaps.sort(byTime);
-    var resolved = isVersioned(done) ? resolve(done, perhaps, initial) : null;
-    return resolved == null ? byValue(key, done, perhaps) : byVersion(key, done, resolved);
+    acknowledged.sort(byTime);
+    indeterminate.sort(byTime);
+    var resolved = isVersioned(acknowledged) ? resolve(acknowledged, indeterminate, initial) : null;
+    return resolved == null
+        ? byValue(key, acknowledged, indeterminate)
+        : byVersion(key, acknowledged, resolved);
   }
 
-  private static boolean isVersioned(List<Operation> done) {
-    return done.stream()
+  private static boolean isVersioned(List<Operation> acknowledged) {
+    return acknowledged.stream()
         .allMatch(
             each ->
                 each.f().equals(OperationKind.DELETE)
@@ -113,7 +127,10 @@ final class Register {
                     || (each.version() != null && !observesValue(each)));
   }
 
-  /** A cas from a value: versions say nothing about it. */
+  /**
+   * Returns whether the operation is a compare-and-set that expects a value, a condition that
+   * versions cannot express.
+   */
   private static boolean observesValue(Operation operation) {
     return operation.f().equals(OperationKind.CAS) && from(operation) != null;
   }
@@ -122,7 +139,10 @@ final class Register {
     return cas.argument() instanceof List<?> pair ? pair.get(0) : null;
   }
 
-  /** What a conditional mutation that was acknowledged replaced; null when nothing tells. */
+  /**
+   * Returns the version that an acknowledged conditional mutation replaced, or null if it is
+   * unknown.
+   */
   private static @Nullable Version replaced(Operation mutation) {
     var expected = mutation.details().expected();
     if (expected == null || !mutation.ok()) {
@@ -136,29 +156,30 @@ final class Register {
   }
 
   /**
-   * Who wrote which version.
+   * Maps each version to the operation that wrote it.
    *
-   * @param orphans versions that were read and that nobody was acknowledged
-   * @param complete whether there is no other write: each of unknown outcome is behind an orphan
+   * @param orphans the versions that were read but never acknowledged to a writer
+   * @param complete whether all writes are accounted for, that is, every indeterminate write is
+   *     matched to an orphan
    */
-  private record Writers(
+  private record VersionWriters(
       TreeMap<Version, Operation> byVersion,
       Set<Version> orphans,
       boolean complete,
-      List<Operation> perhapsDeletes) {}
+      List<Operation> indeterminateDeletes) {}
 
-  /** Who wrote each version; null when that cannot be told. */
-  private static @Nullable Writers resolve(
-      List<Operation> done, List<Operation> perhaps, InitialState initial) {
+  /** Determines the writer of each version. Returns null if the writers are ambiguous. */
+  private static @Nullable VersionWriters resolve(
+      List<Operation> acknowledged, List<Operation> indeterminate, InitialState initial) {
     var writers = new TreeMap<Version, Operation>();
-    for (var operation : done) {
+    for (var operation : acknowledged) {
       var version = operation.version();
       if (operation.mutates() && version != null && !operation.f().equals(OperationKind.DELETE)) {
         writers.put(version, operation);
       }
     }
     var orphans = new TreeMap<Version, Object>();
-    for (var operation : done) {
+    for (var operation : acknowledged) {
       var version = operation.version();
       var value = operation.result();
       if (!operation.mutates()
@@ -170,7 +191,7 @@ final class Register {
     }
     var candidates = new HashMap<Object, ArrayDeque<Operation>>();
     var deletes = new ArrayList<Operation>();
-    for (var operation : perhaps) {
+    for (var operation : indeterminate) {
       var value = operation.written();
       if (observesValue(operation)) {
         return null;
@@ -181,12 +202,13 @@ final class Register {
         deletes.add(operation);
       }
     }
-    // The first invoked is behind the lowest version: any other choice could be exchanged for it.
+    // Match the earliest invocation to the lowest version. Any other valid matching can be
+    // reordered into this one.
     for (var orphan : orphans.entrySet()) {
       var possible = candidates.getOrDefault(orphan.getValue(), new ArrayDeque<>());
       var conditional = possible.stream().anyMatch(each -> each.f().equals(OperationKind.CAS));
-      var perhapsOlder = initial == InitialState.UNKNOWN && !possible.isEmpty();
-      if (perhapsOlder || (conditional && possible.size() > 1)) {
+      var mayPredateHistory = initial == InitialState.UNKNOWN && !possible.isEmpty();
+      if (mayPredateHistory || (conditional && possible.size() > 1)) {
         return null;
       }
       if (!possible.isEmpty()) {
@@ -194,14 +216,15 @@ final class Register {
       }
     }
     var complete = candidates.values().stream().allMatch(ArrayDeque::isEmpty);
-    return new Writers(writers, orphans.keySet(), complete, deletes);
+    return new VersionWriters(writers, orphans.keySet(), complete, deletes);
   }
 
-  private static Register byVersion(String key, List<Operation> done, Writers writers) {
+  private static Register byVersion(
+      String key, List<Operation> acknowledged, VersionWriters writers) {
     var ids = new HashMap<Version, Integer>();
     var ranks = new IdentityHashMap<Operation, Integer>();
     var versionOf = new IdentityHashMap<Operation, Version>();
-    var perhaps = new ArrayList<>(writers.perhapsDeletes());
+    var indeterminate = new ArrayList<>(writers.indeterminateDeletes());
     writers
         .byVersion()
         .forEach(
@@ -210,12 +233,12 @@ final class Register {
               ranks.put(writer, ranks.size());
               versionOf.put(writer, version);
               if (!writer.ok()) {
-                perhaps.add(writer);
+                indeterminate.add(writer);
               }
             });
-    perhaps.sort(Comparator.comparingLong(Operation::invokedAt));
-    var all =
-        new States(ids.size() + 1) {
+    indeterminate.sort(Comparator.comparingLong(Operation::invokedAt));
+    var encoder =
+        new StateEncoder(ids.size() + 1) {
           @Override
           int observed(Operation operation) {
             var version = operation.version();
@@ -229,7 +252,7 @@ final class Register {
             return ABSENT;
           }
 
-          // One that nobody is known to have written may be of a write of unknown outcome.
+          // A version without a known writer may have been created by an indeterminate write.
           @Override
           int replaced(Version version) {
             var known =
@@ -245,14 +268,20 @@ final class Register {
             return version == null ? ABSENT : Objects.requireNonNull(ids.get(version));
           }
         };
-    return new Register(key, side(done, all), side(perhaps, all), ranks, all.count);
+    return new Register(
+        key,
+        transitions(acknowledged, encoder),
+        transitions(indeterminate, encoder),
+        ranks,
+        encoder.count);
   }
 
-  private static Register byValue(String key, List<Operation> done, List<Operation> perhaps) {
+  private static Register byValue(
+      String key, List<Operation> acknowledged, List<Operation> indeterminate) {
     var ids = new HashMap<Object, Integer>();
-    var values = replacedValues(done);
-    var all =
-        new States(1) {
+    var values = replacedValues(acknowledged);
+    var encoder =
+        new StateEncoder(1) {
           private int id(@Nullable Object value) {
             return value == null ? ABSENT : ids.computeIfAbsent(value, absent -> next());
           }
@@ -279,26 +308,31 @@ final class Register {
           }
         };
     var ranks = new IdentityHashMap<Operation, Integer>();
-    done.stream()
+    acknowledged.stream()
         .filter(
             each ->
                 each.mutates() && each.version() != null && !each.f().equals(OperationKind.DELETE))
         .sorted(Comparator.comparing(each -> Objects.requireNonNull(each.version())))
         .forEach(each -> ranks.put(each, ranks.size()));
-    return new Register(key, side(done, all), side(perhaps, all), ranks, all.count);
+    return new Register(
+        key,
+        transitions(acknowledged, encoder),
+        transitions(indeterminate, encoder),
+        ranks,
+        encoder.count);
   }
 
-  /** What the versions held that were replaced by mutations which expected them. */
-  private static Map<Version, Object> replacedValues(List<Operation> done) {
+  /** Returns the value of each version that a conditional mutation replaced. */
+  private static Map<Version, Object> replacedValues(List<Operation> acknowledged) {
     var versions = new HashSet<Version>();
-    for (var operation : done) {
+    for (var operation : acknowledged) {
       var version = replaced(operation);
       if (version != null) {
         versions.add(version);
       }
     }
     var values = new HashMap<Version, Object>();
-    for (var operation : done) {
+    for (var operation : acknowledged) {
       var version = operation.version();
       var value = operation.mutates() ? operation.written() : operation.result();
       if (version != null && value != null && versions.contains(version)) {
@@ -308,11 +342,11 @@ final class Register {
     return values;
   }
 
-  /** Numbers states as they are met. */
-  private abstract static class States {
+  /** Assigns numbers to states in the order in which they are encountered. */
+  private abstract static class StateEncoder {
     int count;
 
-    States(int count) {
+    StateEncoder(int count) {
       this.count = count;
     }
 
@@ -324,23 +358,25 @@ final class Register {
 
     abstract int expected(Operation cas);
 
-    /** NONE when it is not known. */
+    /**
+     * Returns the state that corresponds to a replaced version, or {@code NONE} if it is unknown.
+     */
     abstract int replaced(Version version);
 
     abstract int produced(Operation mutation);
   }
 
-  private static Side side(List<Operation> operations, States states) {
-    var side = new Side(operations);
-    for (var i = 0; i < side.operations.length; i++) {
-      var operation = side.operations[i];
-      side.observes[i] = observes(operation, states);
-      side.produces[i] = operation.mutates() ? states.produced(operation) : NONE;
+  private static Transitions transitions(List<Operation> operations, StateEncoder states) {
+    var transitions = new Transitions(operations);
+    for (var i = 0; i < transitions.operations.length; i++) {
+      var operation = transitions.operations[i];
+      transitions.observes[i] = observes(operation, states);
+      transitions.produces[i] = operation.mutates() ? states.produced(operation) : NONE;
     }
-    return side;
+    return transitions;
   }
 
-  private static int observes(Operation operation, States states) {
+  private static int observes(Operation operation, StateEncoder states) {
     if (operation.f().equals(OperationKind.READ)) {
       return states.observed(operation);
     }

@@ -6,30 +6,38 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/*
- * Wing & Gong, "Testing and verifying atomic objects" (1993), with Lowe's memoization ("Testing for linearizability",
- * 2017), as porcupine has it: choose one of the operations that may come next, that is, that no remaining one precedes;
- * go back when stuck; never search from the same configuration twice. For a register much can be cut off without
- * losing exactness:
+/**
+ * Searches for a linearization of one register's history. Uses the algorithm of Wing &amp; Gong,
+ * "Testing and verifying atomic objects" (1993), with Lowe's memoization ("Testing for
+ * linearizability", 2017), as implemented in Porcupine. The search picks a minimal operation (one
+ * that no remaining operation precedes), backtracks at a dead end, and never explores a
+ * configuration twice.
  *
- *   - a read that fits the state is taken at once: it changes nothing, and later would do as well;
- *   - a state that must still be observed and that nobody can produce again is not left;
- *   - what may have happened is only tried when it produces a state that somebody who may come next observes: any order
- *     in which it does otherwise stays one without it;
- *   - acknowledged writes are taken in the order of their versions, where they have them: the store promised it;
- *   - at a quiescent point (nothing that surely happened is open) whose state is certain, the past is forgotten.
+ * <p>The following rules prune the search without making it inexact:
+ *
+ * <ul>
+ *   <li>A read that matches the current state is linearized immediately. It changes nothing, so
+ *       delaying it cannot help.
+ *   <li>The search does not leave a state that must still be observed and cannot be produced again.
+ *   <li>An indeterminate operation is tried only if a minimal operation observes the state that it
+ *       produces. Any other linearization remains valid without it.
+ *   <li>Acknowledged writes that have versions are linearized in version order, which the store
+ *       guarantees.
+ *   <li>At a quiescent point (no acknowledged operation is in flight) whose state is certain, the
+ *       backtracking state is discarded.
+ * </ul>
  */
 final class RegisterSearch {
   enum Verdict {
     LINEARIZABLE,
     VIOLATED,
-    /** It gave up. */
+    /** The search exceeded its step budget or memory limit. */
     UNKNOWN
   }
 
-  private static final int[] NOTHING = {};
+  private static final int[] EMPTY = {};
 
-  /** Of remembered configurations, in numbers of 4 bytes: 128 MB. */
+  /** The size limit of the memoization cache, in 4-byte integers (128 MB). */
   private static final long MAX_MEMO = 32 << 20;
 
   private final Register register;
@@ -38,30 +46,34 @@ final class RegisterSearch {
   private final long[] invokedAt;
   private final long[] returnedAt;
 
-  /** Those that are left, in order of invocation, between {@code count} and {@code count}. */
+  /**
+   * The forward links of a circular list of the remaining operations, in invocation order. Index
+   * {@code count} is the sentinel.
+   */
   private final int[] next;
 
   private final int[] previous;
   private final boolean[] used;
   private final int[] mustObserve;
   private final int[] mayProduce;
-  private final int[][] perhapsProducing;
-  private final int[] perhapsCas;
-  private final boolean[] forgetful;
+  private final int[][] indeterminateProducers;
+  private final int[] indeterminateCas;
+  private final boolean[] certainQuiescentPoints;
 
   private int state;
   private int nextRank;
 
-  /** All that are taken are before it. */
+  /** An exclusive upper bound on the indexes of the linearized operations. */
   private int frontier;
 
-  private int taken;
-  private int open;
+  private int linearized;
+  private int untriedChoices;
   private long steps;
   private final Set<Configuration> failed = new HashSet<>();
   private long memo;
 
-  // The path: what was taken, a done operation i or a perhaps one ~i, and what it was before.
+  // The search stack. Each entry holds a linearized operation (i if acknowledged, ~i if
+  // indeterminate) and the search state before it.
   private int depth;
   private int[] path = new int[64];
   private int[] stateBefore = new int[64];
@@ -70,54 +82,57 @@ final class RegisterSearch {
   private int[] chosen = new int[64];
   private int[] @Nullable [] choices = new int[64][];
 
-  private int bestTaken = -1;
-  private @Nullable Stuck stuck;
-  private @Nullable Operation lastForgotten;
+  private int maxLinearized = -1;
+  private @Nullable DeadEnd deadEnd;
+  private @Nullable Operation lastDiscardedMutation;
   private int[] window = new int[64];
   private int windowSize;
 
-  /** The earliest return of those that are left. */
+  /** The earliest completion time among the remaining operations. */
   private long horizon;
 
-  /** {@code budget} bounds the choices that it makes. */
+  /**
+   * Creates a search that starts in state {@code initial} and takes at most {@code budget} steps.
+   */
   RegisterSearch(Register register, int initial, long budget) {
     this.register = register;
     this.budget = budget;
-    count = register.done.length;
+    count = register.acknowledged.length;
     state = initial;
-    invokedAt = Arrays.stream(register.done).mapToLong(each -> each.invokedAt()).toArray();
-    returnedAt = Arrays.stream(register.done).mapToLong(each -> each.returnedAt()).toArray();
+    invokedAt = Arrays.stream(register.acknowledged).mapToLong(each -> each.invokedAt()).toArray();
+    returnedAt =
+        Arrays.stream(register.acknowledged).mapToLong(each -> each.returnedAt()).toArray();
     next = new int[count + 1];
     previous = new int[count + 1];
     for (var i = 0; i <= count; i++) {
       next[i] = i == count ? 0 : i + 1;
       previous[i] = i == 0 ? count : i - 1;
     }
-    used = new boolean[register.perhaps.length];
+    used = new boolean[register.indeterminate.length];
     mustObserve = new int[register.states + 1];
     mayProduce = new int[register.states + 1];
     for (var i = 0; i < count; i++) {
       add(mustObserve, register.observes[i], 1);
       add(mayProduce, register.produces[i], 1);
     }
-    perhapsProducing = new int[register.states + 1][];
-    Arrays.fill(perhapsProducing, NOTHING);
+    indeterminateProducers = new int[register.states + 1][];
+    Arrays.fill(indeterminateProducers, EMPTY);
     var cas = 0;
     for (var i = 0; i < used.length; i++) {
-      var product = register.perhapsProduces[i];
-      add(mayProduce, product, 1);
-      var known = perhapsProducing[product];
-      perhapsProducing[product] = Arrays.copyOf(known, known.length + 1);
-      perhapsProducing[product][known.length] = i;
-      cas += register.perhapsObserves[i] == Register.NONE ? 0 : 1;
+      var produced = register.indeterminateProduces[i];
+      add(mayProduce, produced, 1);
+      var known = indeterminateProducers[produced];
+      indeterminateProducers[produced] = Arrays.copyOf(known, known.length + 1);
+      indeterminateProducers[produced][known.length] = i;
+      cas += register.indeterminateObserves[i] == Register.NONE ? 0 : 1;
     }
-    perhapsCas = new int[cas];
+    indeterminateCas = new int[cas];
     for (int i = 0, at = 0; i < used.length; i++) {
-      if (register.perhapsObserves[i] != Register.NONE) {
-        perhapsCas[at++] = i;
+      if (register.indeterminateObserves[i] != Register.NONE) {
+        indeterminateCas[at++] = i;
       }
     }
-    forgetful = new Quiescence(register).certain();
+    certainQuiescentPoints = new Quiescence(register).certain();
   }
 
   private static void add(int[] counts, int at, int amount) {
@@ -128,18 +143,18 @@ final class RegisterSearch {
 
   Verdict run() {
     while (true) {
-      takeReads();
+      linearizeReads();
       if (next[count] == count) {
         return Verdict.LINEARIZABLE;
       }
-      forget();
-      var possible = hasFailed() ? NOTHING : possible();
-      if (possible.length > 0) {
-        open += possible.length - 1;
-        take(possible[0], possible, 0);
+      discardPrefix();
+      var candidates = hasFailed() ? EMPTY : candidates();
+      if (candidates.length > 0) {
+        untriedChoices += candidates.length - 1;
+        linearize(candidates[0], candidates, 0);
       } else {
-        noteStuck();
-        if (!takeOther()) {
+        recordDeadEnd();
+        if (!backtrack()) {
           return Verdict.VIOLATED;
         }
       }
@@ -149,39 +164,42 @@ final class RegisterSearch {
     }
   }
 
-  /** Goes back to the last choice that leaves another, and takes that; false when there is none. */
-  private boolean takeOther() {
-    while (open > 0) {
+  /**
+   * Backtracks to the most recent choice with an untried alternative and takes that alternative.
+   * Returns false if there is none.
+   */
+  private boolean backtrack() {
+    while (untriedChoices > 0) {
       var left = choices[depth - 1];
       var following = chosen[depth - 1] + 1;
-      goBack();
+      undoLast();
       if (left == null) {
         continue;
       }
       if (following < left.length) {
-        open--;
-        take(left[following], left, following);
+        untriedChoices--;
+        linearize(left[following], left, following);
         return true;
       }
-      remember();
+      memoize();
     }
     return false;
   }
 
-  /** Takes every read that may come next and fits. */
-  private void takeReads() {
+  /** Linearizes every minimal read that matches the current state. */
+  private void linearizeReads() {
     var limit = Long.MAX_VALUE;
     for (var i = next[count]; i != count && invokedAt[i] <= limit; i = next[i]) {
       if (register.produces[i] == Register.NONE && register.observes[i] == state) {
-        take(i, null, 0);
+        linearize(i, null, 0);
       } else {
         limit = Math.min(limit, returnedAt[i]);
       }
     }
   }
 
-  /** Collects those that no remaining one precedes. */
-  private void look() {
+  /** Fills the window with the minimal operations: those that no remaining operation precedes. */
+  private void fillWindow() {
     windowSize = 0;
     horizon = Long.MAX_VALUE;
     for (var i = next[count]; i != count && invokedAt[i] <= horizon; i = next[i]) {
@@ -193,9 +211,9 @@ final class RegisterSearch {
     }
   }
 
-  /** The mutations that may come next, the likeliest first. */
-  private int[] possible() {
-    look();
+  /** Returns the mutations that can be linearized next, most promising first. */
+  private int[] candidates() {
+    fillWindow();
     var found = new Choices();
     for (var at = 0; at < windowSize; at++) {
       var i = window[at];
@@ -204,17 +222,17 @@ final class RegisterSearch {
       }
     }
     for (var at = 0; at < windowSize; at++) {
-      addPerhaps(register.observes[window[at]], found);
+      addIndeterminate(register.observes[window[at]], found);
     }
-    for (var cas : perhapsCas) {
-      if (!used[cas] && register.perhaps[cas].invokedAt() <= horizon) {
-        addPerhaps(register.perhapsObserves[cas], found);
+    for (var cas : indeterminateCas) {
+      if (!used[cas] && register.indeterminate[cas].invokedAt() <= horizon) {
+        addIndeterminate(register.indeterminateObserves[cas], found);
       }
     }
     return found.sorted();
   }
 
-  /** Whether a mutation may be taken in this state. */
+  /** Returns whether an acknowledged mutation can be linearized in the current state. */
   private boolean fits(int observes, int produces, int rank) {
     if (produces == Register.NONE
         || (observes != Register.NONE && observes != state)
@@ -225,27 +243,30 @@ final class RegisterSearch {
     return produces == state || others <= 0 || mayProduce[state] > 0;
   }
 
-  private boolean isObserved(int product) {
+  private boolean isObserved(int produced) {
     for (var at = 0; at < windowSize; at++) {
-      if (register.observes[window[at]] == product) {
+      if (register.observes[window[at]] == produced) {
         return true;
       }
     }
     return false;
   }
 
-  /** Those that may have produced what somebody wants to observe; of equal ones the first. */
-  private void addPerhaps(int wanted, Choices found) {
+  /**
+   * Adds the indeterminate operations that can produce the state {@code wanted}. Unconditional
+   * writes are interchangeable, so only the first is added.
+   */
+  private void addIndeterminate(int wanted, Choices found) {
     if (wanted == Register.NONE || wanted == state) {
       return;
     }
     var anyWrite = false;
-    for (var i : perhapsProducing[wanted]) {
-      if (used[i] || register.perhaps[i].invokedAt() > horizon) {
+    for (var i : indeterminateProducers[wanted]) {
+      if (used[i] || register.indeterminate[i].invokedAt() > horizon) {
         continue;
       }
-      var observes = register.perhapsObserves[i];
-      if (fitsPerhaps(observes, wanted, register.perhapsRank[i])
+      var observes = register.indeterminateObserves[i];
+      if (fitsIndeterminate(observes, wanted, register.indeterminateRank[i])
           && !(observes == Register.NONE && anyWrite)) {
         found.add(~i, Long.MAX_VALUE);
       }
@@ -253,14 +274,17 @@ final class RegisterSearch {
     }
   }
 
-  /** As {@link #fits}, but what it observes itself is not among what must be observed. */
-  private boolean fitsPerhaps(int observes, int produces, int rank) {
+  /**
+   * Like {@link #fits}, but for an indeterminate mutation, whose own observation is not counted in
+   * {@code mustObserve}.
+   */
+  private boolean fitsIndeterminate(int observes, int produces, int rank) {
     return (observes == Register.NONE || observes == state)
         && (rank == Register.NONE || rank == nextRank)
         && (produces == state || mustObserve[state] == 0 || mayProduce[state] > 0);
   }
 
-  /** Operations to choose from, each once, by how early it is worth a try. */
+  /** A set of candidate operations, sorted in the order in which to try them. */
   private static final class Choices {
     private int[] operations = new int[8];
     private long[] order = new long[8];
@@ -290,19 +314,19 @@ final class RegisterSearch {
     }
   }
 
-  private void take(int operation, int @Nullable [] from, int position) {
+  private void linearize(int operation, int @Nullable [] from, int position) {
     push(operation, from, position);
     var rank = Register.NONE;
     if (operation < 0) {
       var i = ~operation;
       used[i] = true;
-      mayProduce[register.perhapsProduces[i]]--;
-      state = register.perhapsProduces[i];
-      rank = register.perhapsRank[i];
+      mayProduce[register.indeterminateProduces[i]]--;
+      state = register.indeterminateProduces[i];
+      rank = register.indeterminateRank[i];
     } else {
       next[previous[operation]] = next[operation];
       previous[next[operation]] = previous[operation];
-      taken++;
+      linearized++;
       frontier = Math.max(frontier, operation + 1);
       add(mustObserve, register.observes[operation], -1);
       add(mayProduce, register.produces[operation], -1);
@@ -333,16 +357,16 @@ final class RegisterSearch {
     choices[depth++] = from;
   }
 
-  private void goBack() {
+  private void undoLast() {
     var operation = path[--depth];
     choices[depth] = null;
     if (operation < 0) {
       used[~operation] = false;
-      mayProduce[register.perhapsProduces[~operation]]++;
+      mayProduce[register.indeterminateProduces[~operation]]++;
     } else {
       next[previous[operation]] = operation;
       previous[next[operation]] = operation;
-      taken--;
+      linearized--;
       add(mustObserve, register.observes[operation], 1);
       add(mayProduce, register.produces[operation], 1);
     }
@@ -351,17 +375,20 @@ final class RegisterSearch {
     frontier = frontierBefore[depth];
   }
 
-  /** At a quiescent point whose state is certain, no other past can lead to anything else. */
-  private void forget() {
+  /**
+   * Discards the backtracking state at a quiescent point whose state is certain, because every
+   * other linearization of the prefix leads to the same state.
+   */
+  private void discardPrefix() {
     var first = next[count];
-    if (frontier <= first && forgetful[first]) {
+    if (frontier <= first && certainQuiescentPoints[first]) {
       var mutation = lastMutation();
       if (mutation != null) {
-        lastForgotten = mutation;
+        lastDiscardedMutation = mutation;
       }
       Arrays.fill(choices, 0, depth, null);
       depth = 0;
-      open = 0;
+      untriedChoices = 0;
       failed.clear();
       memo = 0;
     }
@@ -371,8 +398,8 @@ final class RegisterSearch {
     return !failed.isEmpty() && failed.contains(configuration());
   }
 
-  private void remember() {
-    if (open > 0) {
+  private void memoize() {
+    if (untriedChoices > 0) {
       var configuration = configuration();
       if (failed.add(configuration)) {
         memo += configuration.numbers.length + 16L;
@@ -380,7 +407,7 @@ final class RegisterSearch {
     }
   }
 
-  /** The same numbers: the same future. */
+  /** A memoization key. Equal configurations have the same possible continuations. */
   private static final class Configuration {
     private final int[] numbers;
 
@@ -411,8 +438,8 @@ final class RegisterSearch {
     }
     numbers[size++] = Register.NONE;
     for (var i = 0; i < used.length; i++) {
-      var product = register.perhapsProduces[i];
-      if (used[i] && (mustObserve[product] > 0 || perhapsCas.length > 0)) {
+      var produced = register.indeterminateProduces[i];
+      if (used[i] && (mustObserve[produced] > 0 || indeterminateCas.length > 0)) {
         numbers = size == numbers.length ? Arrays.copyOf(numbers, 2 * size) : numbers;
         numbers[size++] = i;
       }
@@ -421,37 +448,48 @@ final class RegisterSearch {
   }
 
   /**
-   * What stands at the end of the longest order that was found, when none explains everything.
+   * Describes the end of the longest partial linearization of a history that is not linearizable.
    *
-   * @param misfit cannot come next
-   * @param after the last change before it
-   * @param overwritten {@code after} took away for good what {@code misfit} observed
+   * @param blocked the operation that cannot be linearized next
+   * @param after the last mutation before {@code blocked}, or null if there is none
+   * @param overwritten whether {@code after} permanently replaced the state that {@code blocked}
+   *     observed
+   * @param linearized the number of acknowledged operations in the partial linearization
    */
-  record Stuck(Operation misfit, @Nullable Operation after, boolean overwritten, int taken) {}
+  record DeadEnd(
+      Operation blocked, @Nullable Operation after, boolean overwritten, int linearized) {}
 
-  private void noteStuck() {
-    if (taken <= bestTaken) {
+  private void recordDeadEnd() {
+    if (linearized <= maxLinearized) {
       return;
     }
-    bestTaken = taken;
-    look();
-    var misfit = window[0];
+    maxLinearized = linearized;
+    fillWindow();
+    var blocked = window[0];
     for (var at = 1; at < windowSize; at++) {
-      if (returnedAt[window[at]] < returnedAt[misfit]) {
-        misfit = window[at];
+      if (returnedAt[window[at]] < returnedAt[blocked]) {
+        blocked = window[at];
       }
     }
-    var robbed = robbedBy(misfit);
-    if (robbed != null) {
-      stuck = new Stuck(robbed, register.done[misfit], true, taken);
+    var observer = observerBlockedBy(blocked);
+    if (observer != null) {
+      deadEnd = new DeadEnd(observer, register.acknowledged[blocked], true, linearized);
       return;
     }
     var after = lastMutation();
-    stuck = new Stuck(register.done[misfit], after == null ? lastForgotten : after, false, taken);
+    deadEnd =
+        new DeadEnd(
+            register.acknowledged[blocked],
+            after == null ? lastDiscardedMutation : after,
+            false,
+            linearized);
   }
 
-  /** Who must still observe the state that this mutation, which does fit, would end for good. */
-  private @Nullable Operation robbedBy(int mutation) {
+  /**
+   * Returns a remaining operation that must observe the current state, if the given mutation is
+   * otherwise applicable but would replace that state permanently. Returns null otherwise.
+   */
+  private @Nullable Operation observerBlockedBy(int mutation) {
     var observes = register.observes[mutation];
     if (register.produces[mutation] == Register.NONE
         || mayProduce[state] > 0
@@ -460,25 +498,25 @@ final class RegisterSearch {
     }
     for (var i = next[count]; i != count; i = next[i]) {
       if (i != mutation && register.observes[i] == state) {
-        return register.done[i];
+        return register.acknowledged[i];
       }
     }
     return null;
   }
 
-  /** Null until there was a dead end. */
-  @Nullable Stuck stuck() {
-    return stuck;
+  /** Returns the deepest dead end, or null if the search has not reached one. */
+  @Nullable DeadEnd deadEnd() {
+    return deadEnd;
   }
 
   private @Nullable Operation lastMutation() {
     for (var at = depth - 1; at >= 0; at--) {
       var operation = path[at];
       if (operation < 0) {
-        return register.perhaps[~operation];
+        return register.indeterminate[~operation];
       }
       if (register.produces[operation] != Register.NONE) {
-        return register.done[operation];
+        return register.acknowledged[operation];
       }
     }
     return null;

@@ -4,11 +4,11 @@ import io.quorate.checker.history.Operation;
 import io.quorate.history.OperationKind;
 import java.util.List;
 
-/** Which operations of a key belong to which promise. */
+/** Selects the operations of a key that the register checkers apply to. */
 final class Registers {
   private Registers() {}
 
-  /** Those of a register; none when the key is a counter. */
+  /** Returns the register operations, or an empty list if the key is a counter. */
   static List<Operation> of(List<Operation> operations) {
     if (operations.stream().anyMatch(each -> each.f().equals(OperationKind.ADD))) {
       return List.of();
@@ -18,14 +18,17 @@ final class Registers {
         .toList();
   }
 
-  /** Those of them that claim linearizability: all writes, and reads that say nothing else. */
+  /**
+   * Returns the register operations that must be linearizable: all writes, and reads that do not
+   * specify another consistency level.
+   */
   static List<Operation> linearizable(List<Operation> operations) {
     return of(operations).stream()
-        .filter(each -> isWrite(each) || claims(each, "linearizable"))
+        .filter(each -> isWrite(each) || hasConsistency(each, "linearizable"))
         .toList();
   }
 
-  static boolean claims(Operation read, String consistency) {
+  static boolean hasConsistency(Operation read, String consistency) {
     var claimed = read.details().consistency();
     return (claimed == null ? "linearizable" : claimed).equals(consistency);
   }

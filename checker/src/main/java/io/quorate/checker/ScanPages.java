@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The pages of one scan (those with the same {@code scan} of the same source) show one state: all
- * were read at the same {@code index}, and their keys ascend from page to page without coming
- * twice.
+ * Checks that the pages of a scan come from a single snapshot. Pages belong to the same scan if
+ * they have the same source and {@code scan} field. All pages must be read at the same {@code
+ * index}, and their keys must be strictly ascending across pages.
  */
 public final class ScanPages implements Checker {
   @Override
@@ -36,7 +36,7 @@ public final class ScanPages implements Checker {
   }
 
   private static void check(List<Operation> pages, CheckResult.Builder report) {
-    report.looked(pages.size());
+    report.addChecked(pages.size());
     pages.sort(Comparator.comparingLong(Operation::invokedAt));
     var first = pages.get(0);
     var scan = first.details().scan();
@@ -49,7 +49,7 @@ public final class ScanPages implements Checker {
                 "scan-not-pinned",
                 null,
                 List.of(first, page),
-                "the pages of scan %s on lines %d and %d were read at index %s and %s: the scan mixes two states"
+                "the pages of scan %s on lines %d and %d were read at index %s and %s: the scan mixes two snapshots"
                     .formatted(
                         scan,
                         first.invokeLine(),

@@ -11,12 +11,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Within a session, per key: a read sees the session's own acknowledged writes (read your writes)
- * and nothing older than what the session has read (monotonic reads). From Terry et al., "Session
- * guarantees for weakly consistent replicated data" (1994). A session's operations may overlap;
- * then only what had returned before counts. Holds reads to it that claim session or linearizable
- * consistency; what they must not fall behind are reads of every consistency. At most one violation
- * of each kind per key and session.
+ * Checks read-your-writes and monotonic reads per session and key (Terry et al., "Session
+ * guarantees for weakly consistent replicated data", 1994). A read must observe the session's
+ * acknowledged writes, and must not return a value older than one that the session has already
+ * read.
+ *
+ * <p>Operations of a session may overlap, so a read is compared only with operations that completed
+ * before it began. Only session and linearizable reads are checked, but they are compared with
+ * earlier reads at any consistency level. Reports at most one violation of each kind per key and
+ * session.
  */
 public final class SessionGuarantees implements Checker {
   @Override
@@ -50,18 +53,18 @@ public final class SessionGuarantees implements Checker {
 
   private static void check(
       String key, List<Operation> session, Writers writers, CheckResult.Builder report) {
-    report.looked(session.size());
+    report.addChecked(session.size());
     var reads =
         session.stream()
             .filter(
                 each ->
                     each.f().equals(OperationKind.READ)
-                        && (Registers.claims(each, "session")
-                            || Registers.claims(each, "linearizable")))
+                        && (Registers.hasConsistency(each, "session")
+                            || Registers.hasConsistency(each, "linearizable")))
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
     session.sort(Comparator.comparingLong(Operation::returnedAt));
-    var seen = new Seen();
+    var seen = new SessionState();
     var returned = 0;
     var kinds = new ArrayList<String>();
     for (var read : reads) {
@@ -76,8 +79,11 @@ public final class SessionGuarantees implements Checker {
     }
   }
 
-  /** What a session has written and read so far: the newest, and the latest where they differ. */
-  private static final class Seen {
+  /**
+   * Tracks a session's newest write and read (by version), and its most recently completed write
+   * and read, which may be different operations.
+   */
+  private static final class SessionState {
     private @Nullable Operation newestWrite;
     private @Nullable Operation latestWrite;
     private @Nullable Operation newestRead;
@@ -100,7 +106,7 @@ public final class SessionGuarantees implements Checker {
               "read-your-writes",
               key,
               List.of(write, read),
-              "%s does not see %s of its own session, which had been acknowledged"
+              "%s does not observe %s, which was acknowledged earlier in the same session"
                   .formatted(read.describe(), write.describe()));
         }
       }
@@ -110,7 +116,7 @@ public final class SessionGuarantees implements Checker {
               "monotonic-reads",
               key,
               List.of(before, read),
-              "%s goes back behind %s of its own session"
+              "%s returned an older value than %s in the same session"
                   .formatted(read.describe(), before.describe()));
         }
       }

@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the versions that replies carried say by themselves: each names one value, once, and a write
- * that expected one made the next.
+ * Checks the versions in the responses for one key, without a search. Each version must be written
+ * once and identify one value, and a write with an expected version must create the next version.
  */
 record VersionClaims(String key, List<Operation> operations) {
 
@@ -48,40 +48,46 @@ record VersionClaims(String key, List<Operation> operations) {
     return brokenPrecondition(writers);
   }
 
-  /** A write that replaced another version than it expected, or was refused on the very one. */
+  /**
+   * Finds a conditional write that succeeded on a version other than the expected one, or was
+   * rejected although the version matched.
+   */
   private Optional<Violation> brokenPrecondition(Map<Version, Operation> writers) {
     for (var write : operations) {
       var expected = write.details().expected();
       var version = write.version();
-      if (expected == null || version == null || !tellsWhatItMet(write)) {
+      if (expected == null || version == null || !revealsPreviousVersion(write)) {
         continue;
       }
-      var met = write.ok() ? version.previous() : version;
-      if (met.satisfies(expected) == write.ok()) {
+      var actual = write.ok() ? version.previous() : version;
+      if (actual.satisfies(expected) == write.ok()) {
         continue;
       }
-      var replaced = write.ok() ? writers.get(met) : null;
-      var why =
+      var replaced = write.ok() ? writers.get(actual) : null;
+      var explanation =
           write.ok()
               ? "%s was acknowledged with version %s, so it replaced %s"
-                  .formatted(write.describe(), version, described(met, replaced))
-              : "%s was refused, although it found version %s".formatted(write.describe(), met);
+                  .formatted(write.describe(), version, describe(actual, replaced))
+              : "%s was rejected, although it found version %s".formatted(write.describe(), actual);
       return Optional.of(
           new Violation(
               "broken-precondition",
               key,
               replaced == null ? List.of(write) : List.of(replaced, write),
-              why));
+              explanation));
     }
     return Optional.empty();
   }
 
-  /** Whether its version says what the key had before: a delete that took effect leaves none. */
-  private static boolean tellsWhatItMet(Operation write) {
+  /**
+   * Returns whether the write's version reveals the key's previous version. A successful delete has
+   * no such version.
+   */
+  private static boolean revealsPreviousVersion(Operation write) {
     return write.ok() ? write.mutates() && !isDelete(write) : write.outcome() == Outcome.FAIL;
   }
 
-  private static String described(Version version, @Nullable Operation writer) {
+  private static String describe(Version version, @Nullable Operation writer) {
     if (writer != null) {
       return writer.describe();
     }
@@ -92,12 +98,12 @@ record VersionClaims(String key, List<Operation> operations) {
     return operation.f().equals(OperationKind.DELETE);
   }
 
-  private Optional<Violation> violation(Operation one, Operation other, String why) {
+  private Optional<Violation> violation(Operation one, Operation other, String explanation) {
     return Optional.of(
         new Violation(
             "version-conflict",
             key,
             List.of(one, other),
-            why.formatted(one.describe(), other.describe())));
+            explanation.formatted(one.describe(), other.describe())));
   }
 }

@@ -7,24 +7,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may have written the values of one key, and so what is surely older than what. By versions
- * where both sides carry them, else by time. Never wrong, but without versions it does not see
- * everything: where a value was written twice, the later write excuses a read.
+ * Determines whether a read of one key is definitely older than another operation. Compares
+ * versions if both operations have them, and otherwise the times of the writes that may have
+ * produced the value. There are no false positives, but without versions there can be false
+ * negatives: if a value was written twice, a read is attributed to the later write.
  */
 final class Writers {
   private static final Object ABSENT = new Object();
 
-  /** When all writes of a value had returned, and the first of them was invoked. */
+  /** The interval from the first invocation to the last completion of the writes of one value. */
   private static final class Span {
     long lastReturn = Long.MIN_VALUE;
     long firstInvoke = Long.MAX_VALUE;
   }
 
-  private static final Span NOBODY = new Span();
+  private static final Span NO_WRITES = new Span();
 
   private final Map<Object, Span> spans = new HashMap<>();
 
-  /** Of all operations of a key. */
+  /** Indexes the writes among all operations on one key. */
   Writers(List<Operation> operations) {
     for (var operation : operations) {
       if (operation.mutates()) {
@@ -40,10 +41,13 @@ final class Writers {
   }
 
   private Span span(@Nullable Object value) {
-    return spans.getOrDefault(value(value), NOBODY);
+    return spans.getOrDefault(value(value), NO_WRITES);
   }
 
-  /** Whether what was read had surely been overwritten once {@code write} was acknowledged. */
+  /**
+   * Returns whether the value that {@code read} returned had definitely been overwritten by the
+   * time {@code write} was acknowledged.
+   */
   boolean isOlder(Operation read, Operation write) {
     var seen = read.version();
     var written = write.version();
@@ -54,8 +58,8 @@ final class Writers {
   }
 
   /**
-   * Whether what was read is surely older than what another read had returned. An absent key may be
-   * one that was not written yet, and nothing is older than that.
+   * Returns whether {@code read} returned a definitely older value than {@code other}. Returns
+   * false if {@code other} found the key absent, because it may have observed the initial state.
    */
   boolean isOlderThanRead(Operation read, Operation other) {
     if (other.result() == null) {
@@ -67,18 +71,21 @@ final class Writers {
       return seen.compareTo(before) < 0;
     }
     var writers = span(other.result());
-    return writers != NOBODY && span(read.result()).lastReturn < writers.firstInvoke;
+    return writers != NO_WRITES && span(read.result()).lastReturn < writers.firstInvoke;
   }
 
-  /** The better witness that others are old: the higher version, or else the later. */
+  /**
+   * Returns the newer of two operations: the one with the higher version, or the one invoked later
+   * if either has no version.
+   */
   static Operation newer(@Nullable Operation one, Operation other) {
     if (one == null) {
       return other;
     }
     var version = one.version();
-    var others = other.version();
-    if (version != null && others != null) {
-      return version.compareTo(others) < 0 ? other : one;
+    var otherVersion = other.version();
+    if (version != null && otherVersion != null) {
+      return version.compareTo(otherVersion) < 0 ? other : one;
     }
     return one.invokedAt() < other.invokedAt() ? other : one;
   }

@@ -1,14 +1,16 @@
 /**
- * One promise, one {@link io.quorate.checker.Checker}: each looks at what it understands of a
- * history, without state and without threads, and reports violations in sentences.
+ * Checks recorded histories against consistency guarantees. Each {@link io.quorate.checker.Checker}
+ * covers one guarantee, ignores unrelated operations, and explains each violation in a sentence.
+ * Checkers are stateless and start no threads.
  *
- * <p>{@link io.quorate.checker.LinearizableRegisters} is exact. It hands each key to {@code
- * Register} (states as numbers, by versions where replies carry them), {@code VersionClaims} (what
- * versions say by themselves) and {@code RegisterSearch} (an order that explains everything, or the
- * proof that there is none, or an honest "unknown" when the budget is used up). The others look for
- * what surely breaks their promise and can be told in the words of that promise; on histories
- * without versions they may overlook what only the search finds, and are never wrong about what
- * they report.
+ * <p>{@link io.quorate.checker.LinearizableRegisters} is exact. For each key, {@code VersionClaims}
+ * checks the versions in the responses, {@code Register} encodes the states as integers (using
+ * versions where available), and {@code RegisterSearch} finds a linearization, proves that none
+ * exists, or reports "unknown" when it exceeds its budget.
+ *
+ * <p>The other checkers look for definite violations of their own guarantee and describe them in
+ * its terms. They report no false positives, but on histories without versions they may miss
+ * anomalies that only the search finds.
  */
 @NullMarked
 package io.quorate.checker;

@@ -6,51 +6,54 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Tries every order. The definition of linearizability, in as few words as possible. */
+/**
+ * A reference linearizability checker that applies the definition directly by trying every order.
+ */
 final class BruteForce {
-  private static final long NEVER = -1;
+  private static final long UNKNOWN_VERSION = -1;
 
   private final List<Operation> operations;
-  private final boolean[] taken;
+  private final boolean[] linearized;
 
   private BruteForce(List<Operation> operations) {
     this.operations = operations;
-    taken = new boolean[operations.size()];
+    linearized = new boolean[operations.size()];
   }
 
   static boolean isLinearizable(List<Operation> operations) {
     var counted = operations.stream().filter(each -> each.ok() || each.mutates()).toList();
-    return new BruteForce(counted).explain(null, 0, 0);
+    return new BruteForce(counted).canLinearize(null, 0, 0);
   }
 
   /**
-   * Whether the rest can follow a register that holds this value, whose version is {@code version},
-   * or not known but higher than {@code floor}.
+   * Returns whether the remaining operations can be linearized from a register that holds {@code
+   * value}. The register's version is {@code version}, or, if that is unknown, some version above
+   * {@code floor}.
    */
-  private boolean explain(@Nullable Object value, long version, long floor) {
+  private boolean canLinearize(@Nullable Object value, long version, long floor) {
     var complete = true;
-    for (var i = 0; i < taken.length; i++) {
-      complete &= taken[i] || !operations.get(i).ok();
+    for (var i = 0; i < linearized.length; i++) {
+      complete &= linearized[i] || !operations.get(i).ok();
     }
     if (complete) {
       return true;
     }
-    for (var i = 0; i < taken.length; i++) {
+    for (var i = 0; i < linearized.length; i++) {
       var operation = operations.get(i);
-      if (!taken[i] && mayBeNext(operation)) {
-        taken[i] = true;
+      if (!linearized[i] && mayBeNext(operation)) {
+        linearized[i] = true;
         if (step(operation, value, version, floor)) {
           return true;
         }
-        taken[i] = false;
+        linearized[i] = false;
       }
     }
     return false;
   }
 
   private boolean mayBeNext(Operation operation) {
-    for (var i = 0; i < taken.length; i++) {
-      if (!taken[i] && operations.get(i).precedes(operation)) {
+    for (var i = 0; i < linearized.length; i++) {
+      if (!linearized[i] && operations.get(i).precedes(operation)) {
         return false;
       }
     }
@@ -58,37 +61,46 @@ final class BruteForce {
   }
 
   private boolean step(Operation operation, @Nullable Object value, long version, long floor) {
-    var named = operation.version();
+    var reportedVersion = operation.version();
     var expected = operation.details().expected();
     if (expected != null
         && (value == null
-            || (version == NEVER ? expected.number() <= floor : expected.number() != version)
-            || (named != null && named.number() != expected.number() + 1))) {
+            || (version == UNKNOWN_VERSION
+                ? expected.number() <= floor
+                : expected.number() != version)
+            || (reportedVersion != null && reportedVersion.number() != expected.number() + 1))) {
       return false;
     }
     if (operation.f().equals(OperationKind.READ)) {
       if (!Objects.equals(operation.result(), value)) {
         return false;
       }
-      if (named == null || value == null) {
-        return explain(value, version, floor);
+      if (reportedVersion == null || value == null) {
+        return canLinearize(value, version, floor);
       }
-      var fits = version == NEVER ? named.number() > floor : named.number() == version;
-      return fits && explain(value, named.number(), named.number());
+      var fits =
+          version == UNKNOWN_VERSION
+              ? reportedVersion.number() > floor
+              : reportedVersion.number() == version;
+      return fits && canLinearize(value, reportedVersion.number(), reportedVersion.number());
     }
     if (operation.f().equals(OperationKind.DELETE)) {
-      return explain(null, version == NEVER ? floor : version, version == NEVER ? floor : version);
+      return canLinearize(
+          null,
+          version == UNKNOWN_VERSION ? floor : version,
+          version == UNKNOWN_VERSION ? floor : version);
     }
     if (operation.f().equals(OperationKind.CAS)
         && !(operation.argument() instanceof List<?> pair && Objects.equals(pair.get(0), value))) {
       return false;
     }
-    if (named == null && expected != null) {
-      return explain(operation.written(), expected.number() + 1, expected.number() + 1);
+    if (reportedVersion == null && expected != null) {
+      return canLinearize(operation.written(), expected.number() + 1, expected.number() + 1);
     }
-    if (named == null) {
-      return explain(operation.written(), NEVER, floor);
+    if (reportedVersion == null) {
+      return canLinearize(operation.written(), UNKNOWN_VERSION, floor);
     }
-    return named.number() > floor && explain(operation.written(), named.number(), named.number());
+    return reportedVersion.number() > floor
+        && canLinearize(operation.written(), reportedVersion.number(), reportedVersion.number());
   }
 }

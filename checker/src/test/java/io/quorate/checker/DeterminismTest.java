@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class DeterminismTest {
-  private static final Pattern CHANCE =
+  private static final Pattern NONDETERMINISTIC_API =
       Pattern.compile(
           "java/util/Random|java/time/.*|java/lang/System\\.(nanoTime|currentTimeMillis)");
 
@@ -31,15 +31,15 @@ class DeterminismTest {
   }
 
   @Test
-  void checkersReadNoClockAndNoRandom() throws IOException, URISyntaxException {
+  void checkersUseNoClockOrRandomness() throws IOException, URISyntaxException {
     var root = Path.of(Checker.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     var found = new ArrayList<String>();
-    try (var files = Files.list(root.resolve("io/quorate/cli/history/check"))) {
-      var classes = files.toList();
+    try (var files = Files.list(root.resolve("io/quorate/checker"))) {
+      var classes = files.filter(Files::isRegularFile).toList();
       assertFalse(classes.isEmpty());
       for (var file : classes) {
         for (var entry : ClassFile.of().parse(file).constantPool()) {
-          if (CHANCE.matcher(name(entry)).matches()) {
+          if (NONDETERMINISTIC_API.matcher(name(entry)).matches()) {
             found.add(file.getFileName() + " uses " + name(entry));
           }
         }

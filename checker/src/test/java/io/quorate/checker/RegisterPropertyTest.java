@@ -19,15 +19,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random small executions: what really happened is accepted, and the search agrees with {@link
- * BruteForce}; only that it takes writes of unknown outcome for unconditional ones.
+ * Tests the register checker on small random executions. Real executions must be accepted, and the
+ * search must agree with {@link BruteForce}, except that the search treats indeterminate writes as
+ * unconditional.
  */
 class RegisterPropertyTest {
   private static final int ROUNDS = 20_000;
   private static final LinearizableRegisters CHECKER =
       new LinearizableRegisters(InitialState.ABSENT, 1_000_000);
 
-  /** What the replies carry, and which operations there are. */
+  /** Selects the operation types to generate and whether responses carry versions. */
   enum Workload {
     READS_AND_WRITES(false, false, false, false),
     WITH_CAS_AND_DELETES(true, true, false, false),
@@ -48,7 +49,7 @@ class RegisterPropertyTest {
     }
   }
 
-  /** A register that executes operations one by one, and loses some replies. */
+  /** Simulates a register that executes operations sequentially and loses some responses. */
   private static final class Execution {
     private final Random random;
     private final Workload workload;
@@ -87,15 +88,15 @@ class RegisterPropertyTest {
         case 3 -> {
           if (workload.cas) {
             var expected = random.nextBoolean() ? value : anyValue();
-            var wanted = anyValue();
+            var newValue = anyValue();
             var fits = Objects.equals(expected, value);
-            var pair = Arrays.asList(expected, wanted);
-            mutate(number, OperationKind.CAS, pair, wanted, from, to, fits, 0);
+            var pair = Arrays.asList(expected, newValue);
+            mutate(number, OperationKind.CAS, pair, newValue, from, to, fits, 0);
           } else if (workload.expectations) {
             var expected = random.nextBoolean() ? Math.max(1, version) : 1 + random.nextInt(4);
-            var wanted = anyValue();
+            var newValue = anyValue();
             var fits = value != null && expected == version;
-            mutate(number, OperationKind.WRITE, wanted, wanted, from, to, fits, expected);
+            mutate(number, OperationKind.WRITE, newValue, newValue, from, to, fits, expected);
           } else {
             write(number, from, to);
           }
@@ -105,29 +106,31 @@ class RegisterPropertyTest {
     }
 
     private void write(int number, long from, long to) {
-      var wanted = anyValue();
-      mutate(number, OperationKind.WRITE, wanted, wanted, from, to, true, 0);
+      var newValue = anyValue();
+      mutate(number, OperationKind.WRITE, newValue, newValue, from, to, true, 0);
     }
 
     private void mutate(
         int number,
         String f,
         @Nullable Object argument,
-        @Nullable Object wanted,
+        @Nullable Object newValue,
         long from,
         long to,
         boolean fits,
         long expected) {
-      var fate = random.nextInt(10);
-      var applied = fits && fate != 0 && fate != 1;
+      var scenario = random.nextInt(10);
+      var applied = fits && scenario != 0 && scenario != 1;
       if (applied) {
-        value = wanted;
-        version += wanted == null ? 0 : 1;
+        value = newValue;
+        version += newValue == null ? 0 : 1;
       }
-      // 0 is lost on the way there, 1 is refused, 2 and 3 lose the reply.
+      // 0 loses the request, 1 rejects it, and 2 and 3 lose the response.
       var outcome =
-          fate == 0 || fate == 2 || fate == 3 ? Outcome.INFO : applied ? Outcome.OK : Outcome.FAIL;
-      add(number, f, argument, argument, outcome, from, to, wanted != null, expected);
+          scenario == 0 || scenario == 2 || scenario == 3
+              ? Outcome.INFO
+              : applied ? Outcome.OK : Outcome.FAIL;
+      add(number, f, argument, argument, outcome, from, to, newValue != null, expected);
     }
 
     private void add(
@@ -140,14 +143,14 @@ class RegisterPropertyTest {
         long to,
         boolean versioned,
         long expected) {
-      var told = workload.versions && versioned && outcome == Outcome.OK && value != null;
-      var details = details(told ? version : 0, expected);
+      var hasVersion = workload.versions && versioned && outcome == Outcome.OK && value != null;
+      var details = details(hasVersion ? version : 0, expected);
       var until = outcome == Outcome.INFO ? Long.MAX_VALUE : to;
       operations.add(operation(number, f, argument, result, outcome, from, until, details));
     }
   }
 
-  /** 0 = none. */
+  /** Creates details with the given versions, where 0 means no version. */
   private static Details details(long version, long expected) {
     return new Details(
         version(version), version(expected), null, null, null, null, null, null, null, null, null);
@@ -176,20 +179,20 @@ class RegisterPropertyTest {
 
   @ParameterizedTest
   @EnumSource
-  void whatHappenedIsAccepted(Workload workload) {
+  void acceptsRealExecutions(Workload workload) {
     var seed = new Random().nextLong();
     System.out.println("seed " + seed + " of " + workload);
     var random = new Random(seed);
     for (var round = 0; round < ROUNDS; round++) {
       var operations = new Execution(random, workload).operations;
       var report = check(operations);
-      assertTrue(report.holds(), () -> "seed " + seed + ": " + report + "\n" + lines(operations));
+      assertTrue(report.isValid(), () -> "seed " + seed + ": " + report + "\n" + lines(operations));
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void aMutatedOperationIsJudgedAsByBruteForce(Workload workload) {
+  void agreesWithBruteForceOnMutatedHistories(Workload workload) {
     var seed = new Random().nextLong();
     System.out.println("seed " + seed + " of " + workload);
     var random = new Random(seed);
@@ -205,8 +208,8 @@ class RegisterPropertyTest {
               && operations.stream().anyMatch(each -> each.outcome() == Outcome.INFO);
       var number = round;
       assertEquals(
-          expected || (lenient && report.holds()),
-          report.holds(),
+          expected || (lenient && report.isValid()),
+          report.isValid(),
           () -> "seed " + seed + ", round " + number + ": " + report + "\n" + lines(operations));
       violated += expected ? 0 : 1;
       linearizable += expected ? 1 : 0;
@@ -215,7 +218,7 @@ class RegisterPropertyTest {
     assertTrue(linearizable > ROUNDS / 20, linearizable + " linearizable");
   }
 
-  /** Lets one read return, or one write that took effect expect, something else. */
+  /** Changes the result of one read, or the expected version of one successful write. */
   private static void mutate(List<Operation> operations, Random random, Workload workload) {
     var start = random.nextInt(operations.size());
     for (var i = 0; i < operations.size(); i++) {
@@ -224,13 +227,14 @@ class RegisterPropertyTest {
       var version = 1 + random.nextInt(operations.size());
       if (operation.f().equals(OperationKind.READ)) {
         var other = random.nextInt(5) == 0 ? null : "v" + random.nextInt(4);
-        var told = workload.versions && other != null;
-        operations.set(at, changed(operation, other, details(told ? version : 0, 0)));
+        var reportedVersion = workload.versions && other != null;
+        operations.set(at, changed(operation, other, details(reportedVersion ? version : 0, 0)));
         return;
       }
       if (operation.ok() && operation.details().expected() != null) {
-        var told = Objects.requireNonNull(operation.version()).number();
-        operations.set(at, changed(operation, operation.result(), details(told, version)));
+        var reportedVersion = Objects.requireNonNull(operation.version()).number();
+        operations.set(
+            at, changed(operation, operation.result(), details(reportedVersion, version)));
         return;
       }
     }

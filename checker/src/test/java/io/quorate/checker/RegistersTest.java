@@ -11,91 +11,111 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Histories of one register: what each of its checkers says of what is planted. */
+/** Tests the register checkers with valid single-key histories and with injected anomalies. */
 class RegistersTest {
-  private static CheckResult linearizable(Ops ops) {
+  private static CheckResult linearizable(HistoryBuilder ops) {
     return new LinearizableRegisters(InitialState.ABSENT).check(ops.history());
   }
 
-  private static void good(Ops ops) {
+  private static void assertValid(HistoryBuilder ops) {
     for (var checker : Checker.all(InitialState.ABSENT)) {
       var report = checker.check(ops.history());
-      assertTrue(report.holds(), report::toString);
+      assertTrue(report.isValid(), report::toString);
     }
   }
 
-  private static void bad(Ops ops, String... kinds) {
+  private static void assertViolations(HistoryBuilder ops, String... kinds) {
     var found =
         Checker.all(InitialState.ABSENT).stream()
-            .flatMap(checker -> Ops.kinds(checker.check(ops.history())).stream())
+            .flatMap(checker -> HistoryBuilder.kinds(checker.check(ops.history())).stream())
             .toList();
     assertEquals(List.of(kinds), found);
   }
 
   @Test
   void concurrentOperationsMayTakeEffectInAnyOrder() {
-    good(new Ops().write(0, 10, "a").write(1, 9, "b").read(2, 8, null).read(11, 12, "a"));
-    good(new Ops().write(0, 10, "a").read(1, 2, "a").read(3, 4, "a").cas(11, 12, "a", "b"));
+    assertValid(
+        new HistoryBuilder().write(0, 10, "a").write(1, 9, "b").read(2, 8, null).read(11, 12, "a"));
+    assertValid(
+        new HistoryBuilder()
+            .write(0, 10, "a")
+            .read(1, 2, "a")
+            .read(3, 4, "a")
+            .cas(11, 12, "a", "b"));
   }
 
   @Test
-  void anUnknownWriteMayTakeEffectLateOrNever() {
-    good(new Ops().perhaps(0, "a").read(5, 6, null).read(7, 8, "a"));
-    good(new Ops().perhaps(0, "a").write(5, 6, "b").read(7, 8, "b").read(9, 10, "a"));
-    bad(new Ops().perhaps(0, "a").read(5, 6, "a").read(7, 8, null), "not-linearizable");
+  void allowsAnIndeterminateWriteToTakeEffectLateOrNever() {
+    assertValid(new HistoryBuilder().indeterminateWrite(0, "a").read(5, 6, null).read(7, 8, "a"));
+    assertValid(
+        new HistoryBuilder()
+            .indeterminateWrite(0, "a")
+            .write(5, 6, "b")
+            .read(7, 8, "b")
+            .read(9, 10, "a"));
+    assertViolations(
+        new HistoryBuilder().indeterminateWrite(0, "a").read(5, 6, "a").read(7, 8, null),
+        "not-linearizable");
   }
 
   @Test
-  void aStaleReadIsFound() {
-    bad(
-        new Ops().write(0, 1, "a").write(2, 3, "b").read(4, 5, "a").read(6, 7, "b"),
+  void detectsAStaleRead() {
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").write(2, 3, "b").read(4, 5, "a").read(6, 7, "b"),
         "not-linearizable",
         "stale-read");
   }
 
   @Test
-  void aLostWriteIsFound() {
-    bad(new Ops().write(0, 1, "a").read(4, 5, null), "not-linearizable", "lost-write");
+  void detectsALostWrite() {
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").read(4, 5, null), "not-linearizable", "lost-write");
   }
 
   @Test
-  void aReadOfWhatFailedOrNobodyWroteIsFound() {
-    bad(new Ops().failed(0, 1, "a").read(4, 5, "a"), "not-linearizable");
-    bad(new Ops().read(4, 5, "a"), "not-linearizable");
+  void detectsAReadOfAFailedOrUnwrittenValue() {
+    assertViolations(
+        new HistoryBuilder().failedWrite(0, 1, "a").read(4, 5, "a"), "not-linearizable");
+    assertViolations(new HistoryBuilder().read(4, 5, "a"), "not-linearizable");
   }
 
   @Test
-  void aCompareAndSetOfAnotherValueIsFound() {
-    bad(new Ops().write(0, 1, "a").cas(2, 3, "b", "c"), "not-linearizable");
-    good(new Ops().write(0, 1, "a").cas(2, 3, "a", "c").read(4, 5, "c"));
-    bad(new Ops().cas(0, 1, null, "a").cas(2, 3, null, "b"), "not-linearizable");
+  void detectsACompareAndSetOnTheWrongValue() {
+    assertViolations(new HistoryBuilder().write(0, 1, "a").cas(2, 3, "b", "c"), "not-linearizable");
+    assertValid(new HistoryBuilder().write(0, 1, "a").cas(2, 3, "a", "c").read(4, 5, "c"));
+    assertViolations(
+        new HistoryBuilder().cas(0, 1, null, "a").cas(2, 3, null, "b"), "not-linearizable");
   }
 
   @Test
   void aDeletedKeyIsAbsent() {
-    good(new Ops().write(0, 1, "a").delete(2, 3).read(4, 5, null).cas(6, 7, null, "b"));
-    bad(new Ops().write(0, 1, "a").delete(2, 3).read(4, 5, "a"), "not-linearizable", "lost-write");
+    assertValid(
+        new HistoryBuilder().write(0, 1, "a").delete(2, 3).read(4, 5, null).cas(6, 7, null, "b"));
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").delete(2, 3).read(4, 5, "a"),
+        "not-linearizable",
+        "lost-write");
   }
 
   @Test
-  void aValueThatComesBackIsFound() {
-    bad(
-        new Ops().write(0, 1, "a").write(2, 9, "b").read(3, 4, "b").read(5, 6, "a"),
+  void detectsAnOverwrittenValueThatReappears() {
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").write(2, 9, "b").read(3, 4, "b").read(5, 6, "a"),
         "not-linearizable");
   }
 
   @Test
-  void versionsTellWritesOfTheSameValueApart() {
-    good(
-        new Ops()
+  void distinguishesWritesOfTheSameValueByVersion() {
+    assertValid(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(1)
             .write(2, 3, "a")
             .version(2)
             .read(4, 5, "a")
             .version(2));
-    bad(
-        new Ops()
+    assertViolations(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(1)
             .write(2, 3, "a")
@@ -104,24 +124,41 @@ class RegistersTest {
             .version(1),
         "not-linearizable",
         "lost-write");
-    bad(new Ops().write(0, 1, "a").version(2).write(2, 3, "b").version(1), "not-linearizable");
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").version(2).write(2, 3, "b").version(1),
+        "not-linearizable");
   }
 
   @Test
-  void aVersionNamesOneValueOnce() {
-    bad(new Ops().write(0, 1, "a").version(1).write(2, 3, "b").version(1), "version-conflict");
-    bad(
-        new Ops().write(0, 1, "a").version(1).perhaps(0, "b").read(2, 3, "b").version(1),
+  void detectsVersionConflicts() {
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").version(1).write(2, 3, "b").version(1),
+        "version-conflict");
+    assertViolations(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(1)
+            .indeterminateWrite(0, "b")
+            .read(2, 3, "b")
+            .version(1),
         "version-conflict");
   }
 
   @Test
-  void aWriteOnTheVersionThatItExpectedIsFine() {
-    good(new Ops().write(0, 1, "a").version(1).write(2, 3, "b").version(2).expecting(1));
-    good(new Ops().write(0, 9, "a").version(1).write(1, 8, "b").version(2).expecting(1));
-    good(new Ops().write(0, 1, "a").version(7, 1).write(2, 3, "b").version(7, 2).expecting(7, 0));
-    good(
-        new Ops()
+  void acceptsAWriteOnTheExpectedVersion() {
+    assertValid(
+        new HistoryBuilder().write(0, 1, "a").version(1).write(2, 3, "b").version(2).expecting(1));
+    assertValid(
+        new HistoryBuilder().write(0, 9, "a").version(1).write(1, 8, "b").version(2).expecting(1));
+    assertValid(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(7, 1)
+            .write(2, 3, "b")
+            .version(7, 2)
+            .expecting(7, 0));
+    assertValid(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(5, 1)
             .delete(2, 3)
@@ -133,9 +170,9 @@ class RegistersTest {
   }
 
   @Test
-  void aWriteOnAnotherVersionThanItExpectedIsFound() {
+  void detectsAWriteOnAnUnexpectedVersion() {
     var ops =
-        new Ops()
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(1)
             .write(2, 3, "b")
@@ -143,59 +180,73 @@ class RegistersTest {
             .write(4, 5, "c")
             .version(3)
             .expecting(1);
-    bad(ops, "broken-precondition");
+    assertViolations(ops, "broken-precondition");
     var violation = linearizable(ops).violations().get(0);
     assertEquals(
         "write \"c\" if version 1 (line 3, process 3) was acknowledged with version 3, so it"
             + " replaced write \"b\" (line 2, process 2)",
-        violation.why());
+        violation.explanation());
     assertEquals(
         List.of(2L, 3L), violation.operations().stream().map(Operation::invokeLine).toList());
-    bad(new Ops().write(0, 1, "a").version(2).expecting(2), "broken-precondition");
-    bad(new Ops().perhaps(0, "a").write(2, 3, "b").version(1).expecting(1), "broken-precondition");
+    assertViolations(
+        new HistoryBuilder().write(0, 1, "a").version(2).expecting(2), "broken-precondition");
+    assertViolations(
+        new HistoryBuilder().indeterminateWrite(0, "a").write(2, 3, "b").version(1).expecting(1),
+        "broken-precondition");
   }
 
   @Test
-  void aWriteOnAnotherGenerationThanItExpectedIsFound() {
-    var ops = new Ops().write(0, 1, "a").version(5, 1).delete(2, 3).write(4, 5, "b").version(9, 1);
-    bad(ops.write(6, 7, "c").version(9, 2).expecting(5, 1), "broken-precondition");
+  void detectsAWriteOnAnUnexpectedGeneration() {
+    var ops =
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(5, 1)
+            .delete(2, 3)
+            .write(4, 5, "b")
+            .version(9, 1);
+    assertViolations(ops.write(6, 7, "c").version(9, 2).expecting(5, 1), "broken-precondition");
   }
 
   @Test
-  void nothingComesBetweenAWriteAndTheVersionThatItExpected() {
-    var ops = new Ops().write(0, 1, "a").version(1).delete(2, 3);
+  void requiresAWriteToDirectlyFollowItsExpectedVersion() {
+    var ops = new HistoryBuilder().write(0, 1, "a").version(1).delete(2, 3);
     ops.write(4, 5, "b").version(2).expecting(1);
-    bad(ops, "not-linearizable");
+    assertViolations(ops, "not-linearizable");
     assertTrue(
         linearizable(ops)
             .violations()
             .get(0)
-            .why()
-            .contains("write \"b\" if version 1 (line 3, process 3) observes what delete (line 2"));
-    var withoutVersion = new Ops().write(0, 1, "a").version(1).read(2, 3, "a").delete(4, 5);
-    bad(withoutVersion.write(6, 7, "b").version(2).expecting(1), "not-linearizable");
+            .explanation()
+            .contains(
+                "write \"b\" if version 1 (line 3, process 3) observes a value that delete (line"
+                    + " 2"));
+    var withoutVersion =
+        new HistoryBuilder().write(0, 1, "a").version(1).read(2, 3, "a").delete(4, 5);
+    assertViolations(withoutVersion.write(6, 7, "b").version(2).expecting(1), "not-linearizable");
   }
 
   @Test
-  void aVersionThatNobodyWroteCannotBeExpected() {
-    var ops = new Ops().write(0, 1, "a").version(1).write(4, 5, "c").version(3).expecting(2);
-    bad(ops, "not-linearizable");
-    good(ops.perhaps(2, "b"));
+  void detectsAnExpectedVersionThatWasNeverWritten() {
+    var ops =
+        new HistoryBuilder().write(0, 1, "a").version(1).write(4, 5, "c").version(3).expecting(2);
+    assertViolations(ops, "not-linearizable");
+    assertValid(ops.indeterminateWrite(2, "b"));
   }
 
   @Test
-  void anUnknownWriteMayHaveMetTheVersionThatItExpectedOrNot() {
-    var ops = new Ops().write(0, 1, "a").version(1).perhaps(2, "b").expecting(1);
-    good(ops.read(5, 6, "a").version(1));
-    good(ops.read(7, 8, "b").version(2));
-    good(ops.write(9, 10, "c").version(3).expecting(2));
+  void allowsEitherOutcomeOfAnIndeterminateConditionalWrite() {
+    var ops =
+        new HistoryBuilder().write(0, 1, "a").version(1).indeterminateWrite(2, "b").expecting(1);
+    assertValid(ops.read(5, 6, "a").version(1));
+    assertValid(ops.read(7, 8, "b").version(2));
+    assertValid(ops.write(9, 10, "c").version(3).expecting(2));
   }
 
   @Test
-  void aConditionalDeleteReplacesTheVersionThatItExpected() {
-    good(new Ops().write(0, 1, "a").version(5, 1).delete(2, 3).expecting(5, 1));
-    bad(
-        new Ops()
+  void requiresAConditionalDeleteToReplaceItsExpectedVersion() {
+    assertValid(new HistoryBuilder().write(0, 1, "a").version(5, 1).delete(2, 3).expecting(5, 1));
+    assertViolations(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(5, 1)
             .write(2, 3, "b")
@@ -206,27 +257,48 @@ class RegistersTest {
   }
 
   @Test
-  void aWriteIsRefusedOnlyOnAnotherVersionThanItExpected() {
-    good(new Ops().write(0, 1, "a").version(1).failed(2, 3, "b").version(1).expecting(2));
-    good(new Ops().failed(2, 3, "b").version(0).expecting(2));
-    good(new Ops().write(0, 1, "a").version(7, 1).failed(2, 3, "b").version(1).expecting(5, 1));
-    bad(
-        new Ops().write(0, 1, "a").version(1).failed(2, 3, "b").version(1).expecting(1),
+  void detectsARejectedWriteWhoseVersionMatched() {
+    assertValid(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(1)
+            .failedWrite(2, 3, "b")
+            .version(1)
+            .expecting(2));
+    assertValid(new HistoryBuilder().failedWrite(2, 3, "b").version(0).expecting(2));
+    assertValid(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(7, 1)
+            .failedWrite(2, 3, "b")
+            .version(1)
+            .expecting(5, 1));
+    assertViolations(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .version(1)
+            .failedWrite(2, 3, "b")
+            .version(1)
+            .expecting(1),
         "broken-precondition");
   }
 
   @Test
-  void weakerReadsAreNotHeldToLinearizability() {
-    good(new Ops().write(0, 1, "a").read(4, 5, null).session("s", "eventual"));
+  void exemptsWeakerReadsFromLinearizability() {
+    assertValid(new HistoryBuilder().write(0, 1, "a").read(4, 5, null).session("s", "eventual"));
   }
 
   @Test
-  void readYourWritesIsHeldWithinASession() {
-    bad(
-        new Ops().write(0, 1, "a").session("s", "session").read(4, 5, null).session("s", "session"),
+  void checksReadYourWritesWithinASession() {
+    assertViolations(
+        new HistoryBuilder()
+            .write(0, 1, "a")
+            .session("s", "session")
+            .read(4, 5, null)
+            .session("s", "session"),
         "read-your-writes");
-    good(
-        new Ops()
+    assertValid(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .session("s", "session")
             .read(4, 5, null)
@@ -234,9 +306,9 @@ class RegistersTest {
   }
 
   @Test
-  void aKeyThatWasNotWrittenYetIsOlderThanEverything() {
-    good(
-        new Ops()
+  void treatsAnUnwrittenKeyAsTheOldestState() {
+    assertValid(
+        new HistoryBuilder()
             .read(0, 1, null)
             .session("s", "session")
             .write(2, 3, "a")
@@ -246,9 +318,9 @@ class RegistersTest {
   }
 
   @Test
-  void monotonicReadsAreHeldWithinASession() {
-    bad(
-        new Ops()
+  void checksMonotonicReadsWithinASession() {
+    assertViolations(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .write(2, 3, "b")
             .read(4, 5, "b")
@@ -256,8 +328,8 @@ class RegistersTest {
             .read(6, 7, "a")
             .session("s", "session"),
         "monotonic-reads");
-    bad(
-        new Ops()
+    assertViolations(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .version(1)
             .write(0, 9, "b")
@@ -272,10 +344,10 @@ class RegistersTest {
   }
 
   @Test
-  void aSessionReadThatIsOlderThanAReadOfAnotherLevelIsFound() {
+  void checksMonotonicReadsAcrossConsistencyLevels() {
     for (var level : List.of("linearizable", "lease", "bounded", "eventual", "at_least")) {
-      bad(
-          new Ops()
+      assertViolations(
+          new HistoryBuilder()
               .write(0, 1, "a")
               .write(2, 3, "b")
               .read(4, 5, "b")
@@ -283,8 +355,8 @@ class RegistersTest {
               .read(6, 7, "a")
               .session("s", "session"),
           "monotonic-reads");
-      good(
-          new Ops()
+      assertValid(
+          new HistoryBuilder()
               .write(0, 1, "a")
               .write(2, 3, "b")
               .read(4, 5, "b")
@@ -295,24 +367,24 @@ class RegistersTest {
   }
 
   @Test
-  void aRefusedLockThatIsToldAsTakenIsFound() {
-    bad(
-        new Ops().cas(0, 1, null, "alice").cas(2, 3, null, "bob").read(4, 5, "alice"),
+  void detectsARejectedLockReportedAsAcquired() {
+    assertViolations(
+        new HistoryBuilder().cas(0, 1, null, "alice").cas(2, 3, null, "bob").read(4, 5, "alice"),
         "not-linearizable",
         "lost-write");
   }
 
   @Test
-  void aStalenessBoundIsHeld() {
+  void checksTheStalenessBound() {
     var ms = 1_000_000L;
-    good(
-        new Ops()
+    assertValid(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .write(90 * ms, 95 * ms, "b")
             .read(100 * ms, 101 * ms, "a")
             .staleness(10));
-    bad(
-        new Ops()
+    assertViolations(
+        new HistoryBuilder()
             .write(0, 1, "a")
             .write(80 * ms, 85 * ms, "b")
             .read(100 * ms, 101 * ms, "a")
@@ -321,19 +393,25 @@ class RegistersTest {
   }
 
   @Test
-  void aKeyThatExistedBeforeMayHoldAnythingAtFirst() {
+  void allowsAnyInitialValueIfTheInitialStateIsUnknown() {
     var checker = new LinearizableRegisters(InitialState.UNKNOWN);
-    assertTrue(checker.check(new Ops().read(0, 1, "x").write(2, 3, "a").history()).holds());
-    assertTrue(checker.check(new Ops().read(0, 1, "x").perhaps(2, "x").history()).holds());
-    var expecting = new Ops().write(0, 1, "a").version(6).expecting(5);
-    assertTrue(checker.check(expecting.history()).holds());
-    assertFalse(checker.check(new Ops().read(0, 1, "x").read(2, 3, "y").history()).holds());
-    assertFalse(checker.check(new Ops().write(0, 1, "a").read(2, 3, "x").history()).holds());
+    assertTrue(
+        checker.check(new HistoryBuilder().read(0, 1, "x").write(2, 3, "a").history()).isValid());
+    assertTrue(
+        checker
+            .check(new HistoryBuilder().read(0, 1, "x").indeterminateWrite(2, "x").history())
+            .isValid());
+    var expecting = new HistoryBuilder().write(0, 1, "a").version(6).expecting(5);
+    assertTrue(checker.check(expecting.history()).isValid());
+    assertFalse(
+        checker.check(new HistoryBuilder().read(0, 1, "x").read(2, 3, "y").history()).isValid());
+    assertFalse(
+        checker.check(new HistoryBuilder().write(0, 1, "a").read(2, 3, "x").history()).isValid());
   }
 
   @Test
-  void givingUpIsNotCalledLinearizable() {
-    var ops = new Ops();
+  void reportsUnknownWhenTheBudgetIsExceeded() {
+    var ops = new HistoryBuilder();
     var random = new Random(1);
     for (var i = 0; i < 400; i++) {
       var value = "v" + random.nextInt(3);
@@ -345,32 +423,33 @@ class RegistersTest {
     }
     var report = new LinearizableRegisters(InitialState.ABSENT, 5).check(ops.history());
     assertTrue(report.violations().isEmpty());
-    assertFalse(report.holds());
+    assertFalse(report.isValid());
     assertTrue(report.unknowns().get(0).contains("unknown: budget exceeded"), report::toString);
   }
 
   @Test
-  void theViolationNamesTheOperations() {
-    var report = linearizable(new Ops().write(0, 1, "a").write(2, 3, "b").read(4, 5, "a"));
+  void listsTheOperationsOfAViolation() {
+    var report =
+        linearizable(new HistoryBuilder().write(0, 1, "a").write(2, 3, "b").read(4, 5, "a"));
     var violation = report.violations().get(0);
     assertEquals(
         List.of(2L, 3L), violation.operations().stream().map(Operation::invokeLine).toList());
     assertTrue(
         violation
-            .why()
-            .contains("read \"a\" (line 3, process 3) observes what write \"b\" (line 2"),
-        violation::why);
+            .explanation()
+            .contains("read \"a\" (line 3, process 3) observes a value that write \"b\" (line 2"),
+        violation::explanation);
   }
 
   @Test
-  void aLongHistoryOfOneKeyIsSearchedPieceByPiece() {
-    var ops = new Ops();
+  void searchesALongHistoryInSegments() {
+    var ops = new HistoryBuilder();
     for (var i = 0; i < 200_000; i++) {
       ops.write(10L * i, 10L * i + 12, "v" + i % 5);
       ops.read(10L * i + 13, 10L * i + 14, "v" + i % 5);
     }
-    assertTrue(linearizable(ops).holds());
+    assertTrue(linearizable(ops).isValid());
     ops.add(OperationKind.READ, null, "v0", Outcome.OK, 5_000_000, 5_000_001);
-    assertEquals(List.of("not-linearizable"), Ops.kinds(linearizable(ops)));
+    assertEquals(List.of("not-linearizable"), HistoryBuilder.kinds(linearizable(ops)));
   }
 }

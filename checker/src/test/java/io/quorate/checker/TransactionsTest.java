@@ -14,7 +14,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Transactions of lists: every anomaly is planted once. */
+/** Tests the list-append checker with one injected anomaly of each kind. */
 class TransactionsTest {
   private static List<Object> append(String key, long value) {
     return List.of("append", key, value);
@@ -25,18 +25,18 @@ class TransactionsTest {
   }
 
   private static final class Txns {
-    private final Ops ops = new Ops();
+    private final HistoryBuilder ops = new HistoryBuilder();
 
-    Txns ok(long from, long to, Object... micros) {
-      return add(Outcome.OK, from, to, micros);
+    Txns ok(long from, long to, Object... microOperations) {
+      return add(Outcome.OK, from, to, microOperations);
     }
 
-    Txns add(Outcome outcome, long from, long to, Object... micros) {
+    Txns add(Outcome outcome, long from, long to, Object... microOperations) {
       ops.on(
           null,
           OperationKind.TXN,
-          Arrays.stream(micros).toList(),
-          Arrays.stream(micros).toList(),
+          Arrays.stream(microOperations).toList(),
+          Arrays.stream(microOperations).toList(),
           outcome,
           from,
           to);
@@ -49,7 +49,8 @@ class TransactionsTest {
   }
 
   private static void assertKinds(Txns txns, String... kinds) {
-    assertEquals(List.of(kinds), Ops.kinds(txns.report()), () -> txns.report().toString());
+    assertEquals(
+        List.of(kinds), HistoryBuilder.kinds(txns.report()), () -> txns.report().toString());
   }
 
   @Test
@@ -81,7 +82,7 @@ class TransactionsTest {
   }
 
   @Test
-  void ordersThatContradictAreFound() {
+  void detectsIncompatibleOrders() {
     assertKinds(
         new Txns()
             .ok(0, 9, append("x", 1))
@@ -102,14 +103,14 @@ class TransactionsTest {
   }
 
   @Test
-  void twoThatReadEachOtherAreG1c() {
+  void circularInformationFlowIsG1c() {
     assertKinds(
         new Txns().ok(0, 9, append("x", 1), read("y", 1L)).ok(0, 9, append("y", 1), read("x", 1L)),
         "G1c");
   }
 
   @Test
-  void aReadThatSeesHalfIsGSingle() {
+  void readSkewIsGSingle() {
     assertKinds(
         new Txns()
             .ok(0, 9, append("x", 1), append("y", 1))
@@ -129,7 +130,7 @@ class TransactionsTest {
   }
 
   @Test
-  void anUpdateOfTheSameStateIsLost() {
+  void detectsALostUpdate() {
     assertKinds(
         new Txns()
             .ok(0, 9, read("x"), append("x", 1))
@@ -147,19 +148,19 @@ class TransactionsTest {
   }
 
   @Test
-  void anAcknowledgedAppendThatNobodyFindsIsLost() {
+  void detectsALostAppend() {
     assertKinds(
         new Txns().ok(0, 1, append("x", 1)).ok(2, 3, read("x")), "G-single-realtime", "lost-write");
   }
 
   @Test
-  void anElementThatIsThereTwiceWasAppliedTwice() {
+  void detectsADuplicateElement() {
     assertKinds(
         new Txns().ok(0, 1, append("x", 1)).ok(2, 3, read("x", 1L, 1L)), "duplicate-application");
   }
 
   @Test
-  void anElementOfNobodyIsFound() {
+  void detectsAnElementThatWasNeverAppended() {
     assertKinds(new Txns().ok(2, 3, read("x", 7L)), "never-written");
   }
 
@@ -170,13 +171,13 @@ class TransactionsTest {
   }
 
   @Test
-  void elementsThatAreNotUniqueCannotBeJudged() {
+  void reportsUnknownForNonUniqueElements() {
     var report = new Txns().ok(0, 1, append("x", 1)).ok(2, 3, append("x", 1)).report();
     assertEquals(1, report.unknowns().size());
   }
 
   @Test
-  void randomSerialExecutionsAreAcceptedAndAForgottenAppendIsNot() {
+  void acceptsRandomSerialExecutionsUnlessAnAppendDisappears() {
     var seed = new Random().nextLong();
     System.out.println("seed " + seed);
     var random = new Random(seed);
@@ -186,7 +187,7 @@ class TransactionsTest {
       for (var i = 0; i < 40; i++) {
         execute(txns, lists, i, random);
       }
-      assertTrue(txns.report().holds(), () -> "seed " + seed + ": " + txns.report());
+      assertTrue(txns.report().isValid(), () -> "seed " + seed + ": " + txns.report());
       var any = lists.entrySet().stream().filter(each -> !each.getValue().isEmpty()).findFirst();
       if (any.isPresent()) {
         var shorter = any.get().getValue();
@@ -199,8 +200,8 @@ class TransactionsTest {
   }
 
   private static void execute(Txns txns, Map<String, List<Long>> lists, int i, Random random) {
-    var micros = new ArrayList<@Nullable Object>();
-    var fate = random.nextInt(10);
+    var microOperations = new ArrayList<@Nullable Object>();
+    var scenario = random.nextInt(10);
     var scratch = new HashMap<String, List<Long>>();
     lists.forEach((key, list) -> scratch.put(key, new ArrayList<>(list)));
     for (var j = 0; j < 1 + random.nextInt(4); j++) {
@@ -208,17 +209,23 @@ class TransactionsTest {
       var list = scratch.computeIfAbsent(key, absent -> new ArrayList<>());
       if (random.nextBoolean()) {
         list.add(100L * i + j);
-        micros.add(append(key, 100L * i + j));
+        microOperations.add(append(key, 100L * i + j));
       } else {
-        micros.add(List.of("r", key, List.copyOf(list)));
+        microOperations.add(List.of("r", key, List.copyOf(list)));
       }
     }
-    if (fate > 1) {
+    if (scenario > 1) {
       lists.putAll(scratch);
     }
-    var outcome = fate == 0 ? Outcome.FAIL : fate < 4 ? Outcome.INFO : Outcome.OK;
+    var outcome = scenario == 0 ? Outcome.FAIL : scenario < 4 ? Outcome.INFO : Outcome.OK;
     var to = outcome == Outcome.INFO ? Long.MAX_VALUE : 100L * i + random.nextInt(300);
     txns.ops.on(
-        null, OperationKind.TXN, micros, micros, outcome, 100L * i - random.nextInt(300), to);
+        null,
+        OperationKind.TXN,
+        microOperations,
+        microOperations,
+        outcome,
+        100L * i - random.nextInt(300),
+        to);
   }
 }

@@ -23,83 +23,144 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a test does to its cluster, in the words of {@code quorate} and its drills. Nodes are named
- * n1, n2, …. Every method blocks until it is done, and throws {@link IllegalStateException} or what
- * the command line would say when it cannot be done. For one thread at a time.
+ * Inspects a test cluster and injects faults into it. The operations correspond to those of the
+ * {@code quorate} command and its drills. Declare a parameter of this type in a class annotated
+ * with {@link QuorateCluster} to obtain an instance:
+ *
+ * {@snippet :
+ * @Test
+ * void failsOverWhenTheLeaderIsPartitioned(QuorateClient client, ClusterControl cluster) {
+ *   var leader = cluster.leader();
+ *   try (var partition = cluster.partition(leader).fromAll()) {
+ *     cluster.awaitLeaderOtherThan(leader);
+ *     client.kv().put("order:1", "paid");
+ *   }
+ * }
+ * }
+ *
+ * <p>Nodes are named {@code n1}, {@code n2}, and so on. Every method blocks until its operation
+ * completes. A method that cannot complete throws {@link IllegalStateException}, or the exception
+ * that the corresponding command would report. The timeout for all waits is {@link
+ * QuorateCluster#timeoutSeconds}.
+ *
+ * <p>Not thread-safe.
  */
 public final class ClusterControl {
-  private static final long LOOK_MS = 50;
-  private static final Duration ANSWER = Duration.ofSeconds(2);
-  private static final Duration LONGEST_CUT = Duration.ofMinutes(10);
+  private static final long POLL_INTERVAL_MS = 50;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration MAX_PARTITION_DURATION = Duration.ofMinutes(10);
 
   private final LocalCluster processes;
   private final Admin admin;
   private final Duration timeout;
   private final Map<String, StalledDisk> stalledDisks = new HashMap<>();
-  private @Nullable Cut cut;
+  private @Nullable NetworkPartition activePartition;
 
   ClusterControl(LocalCluster processes, Admin admin, Duration timeout) {
     this.processes = processes;
-    this.admin = admin.withTimeout(ANSWER);
+    this.admin = admin.withTimeout(REQUEST_TIMEOUT);
     this.timeout = timeout;
   }
 
-  // ---- who is there ----
+  // ---- cluster state ----
 
-  /** Names of all nodes, voters first. */
+  /**
+   * Returns the names of all nodes.
+   *
+   * @return the node names, voters first
+   */
   public List<String> nodes() {
     return processes.nodes().stream().map(LocalNode::name).toList();
   }
 
-  /** {@code host:port} of every node, for a client of the test's own. */
+  /**
+   * Returns the client endpoints of all nodes, for tests that build their own client.
+   *
+   * @return one {@code host:port} address per node
+   */
   public List<String> endpoints() {
     return processes.endpoints();
   }
 
-  /** As the cluster sees itself now. */
+  /**
+   * Returns the current status, as reported by the cluster.
+   *
+   * @return the cluster status
+   * @throws QuorateException if the cluster does not respond within 2 seconds
+   */
   public ClusterStatus status() {
     return admin.status();
   }
 
-  /** Waits until somebody leads, and names it. */
+  /**
+   * Blocks until the cluster has a leader that accepts writes.
+   *
+   * @return the name of the leader
+   * @throws IllegalStateException if the timeout expires
+   */
   public String leader() {
-    return await("nobody leads", () -> leads(""));
+    return await("the cluster has no leader", () -> leaderOtherThan(""));
   }
 
-  /** All nodes but the leader. */
+  /**
+   * Returns all nodes except the leader, blocking until there is a leader.
+   *
+   * @return the names of the other nodes, including learners and nodes that are not running
+   * @throws IllegalStateException if the timeout expires
+   */
   public List<String> followers() {
     var leader = leader();
     return nodes().stream().filter(node -> !node.equals(leader)).toList();
   }
 
-  /** Waits until another node than this one leads and takes writes, and names it. */
+  /**
+   * Blocks until a node other than the given one is the leader and accepts writes.
+   *
+   * @param node the name of the node to exclude, usually the previous leader
+   * @return the name of the new leader
+   * @throws IllegalStateException if the timeout expires
+   */
   public String awaitLeaderOtherThan(String node) {
-    return await("nobody but " + node + " leads", () -> leads(node));
+    return await("the cluster has no leader other than " + node, () -> leaderOtherThan(node));
   }
 
-  private Optional<String> leads(String not) {
-    var now = admin.status();
-    return Optional.of(now.leader())
-        .filter(leader -> now.writable() && !leader.isEmpty() && !leader.equals(not));
+  private Optional<String> leaderOtherThan(String excluded) {
+    var status = admin.status();
+    return Optional.of(status.leader())
+        .filter(leader -> status.writable() && !leader.isEmpty() && !leader.equals(excluded));
   }
 
-  /** Waits until it takes writes. */
+  /**
+   * Blocks until the cluster accepts writes.
+   *
+   * @throws IllegalStateException if the timeout expires
+   */
   public void awaitWritable() {
-    await("it takes no writes", () -> Optional.of(admin.status()).filter(ClusterStatus::writable));
+    await(
+        "the cluster does not accept writes",
+        () -> Optional.of(admin.status()).filter(ClusterStatus::writable));
   }
 
-  /** Waits until it takes writes and every node serves. */
-  public void awaitWhole() {
-    await("it is not whole", () -> Optional.of(admin.status()).filter(this::isWhole));
+  /**
+   * Blocks until the cluster accepts writes and every node is serving requests.
+   *
+   * @throws IllegalStateException if the timeout expires
+   */
+  public void awaitHealthy() {
+    await("the cluster is not healthy", () -> Optional.of(admin.status()).filter(this::isHealthy));
   }
 
-  private boolean isWhole(ClusterStatus now) {
-    return now.writable() && processes.nodes().stream().allMatch(node -> isWhole(now, node));
+  private boolean isHealthy(ClusterStatus status) {
+    return status.writable()
+        && processes.nodes().stream().allMatch(node -> isHealthy(status, node));
   }
 
-  /** A node that comes back as a new one serves for a moment before it has its vote again. */
-  private static boolean isWhole(ClusterStatus now, LocalNode node) {
-    return now.nodes().stream()
+  /**
+   * Returns whether the node is serving in its configured role. The role matters because a node
+   * that rejoins as a new member briefly serves requests before it becomes a voter again.
+   */
+  private static boolean isHealthy(ClusterStatus status, LocalNode node) {
+    return status.nodes().stream()
         .anyMatch(
             each ->
                 each.id().equals(node.name())
@@ -108,16 +169,25 @@ public final class ClusterControl {
                     && each.voter() != node.learner());
   }
 
-  // ---- what happens to nodes ----
+  // ---- node faults ----
 
-  /** Ends the leader's process at once (SIGKILL). Returns its name; does not wait for the next. */
+  /**
+   * Kills the leader's process with SIGKILL. Does not wait for a new leader.
+   *
+   * @return the name of the killed node
+   * @throws IllegalStateException if the cluster has no leader within the timeout
+   */
   public String killLeader() {
     var leader = leader();
     kill(leader);
     return leader;
   }
 
-  /** Ends the node's process at once (SIGKILL), as a power cut of the process would. */
+  /**
+   * Kills a node's process with SIGKILL, which simulates a crash.
+   *
+   * @param node the name of a running node
+   */
   public void kill(String node) {
     Faults.run(
         () -> {
@@ -126,65 +196,87 @@ public final class ClusterControl {
         });
   }
 
-  /** Starts a node that was killed; returns when it answers, not yet when it has caught up. */
+  /**
+   * Starts a node that was killed. Returns as soon as the node responds, which may be before it has
+   * caught up.
+   *
+   * @param node the name of the node
+   * @throws IllegalStateException if the node is on either side of a network partition
+   */
   public void start(String node) {
-    requireNotCutOff(node);
+    requireNotPartitioned(node);
     Faults.run(() -> processes.startAndAwait(processes.node(node), timeout));
   }
 
-  private void requireNotCutOff(String node) {
-    if (cut != null && cut.involves(node)) {
+  private void requireNotPartitioned(String node) {
+    if (activePartition != null && activePartition.involves(node)) {
       throw new IllegalStateException(
-          node + " is cut off, and its new process would not be; heal that first");
+          node + " is partitioned, and a new process would bypass the partition; heal it first");
     }
   }
 
   /**
-   * Asks a running node to end (SIGTERM; it is killed when it has not after 30 s), starts it, and
-   * returns when it serves again. It may lead again if it was drained.
+   * Restarts a node gracefully and blocks until it serves requests again. The process receives
+   * SIGTERM, and is killed if it has not exited after 30 seconds. A drained node is eligible for
+   * leadership again after the restart.
+   *
+   * @param node the name of a running node
+   * @throws IllegalStateException if the node is on either side of a network partition, its disk is
+   *     stalled, or the timeout expires
    */
   public void restart(String node) {
     requireRestartable(node);
     var local = processes.node(node);
-    var _ = processes.process(local); // or the failure says that it does not run
-    Faults.run(new Stop(node, processes)::strike);
+    var _ = processes.process(local); // throws if the node is not running
+    Faults.run(new Stop(node, processes)::inject);
     start(node);
     await(
-        node + " does not serve",
-        () -> Optional.of(admin.status()).filter(now -> isWhole(now, local)));
+        node + " is not serving requests",
+        () -> Optional.of(admin.status()).filter(status -> isHealthy(status, local)));
   }
 
   private void requireRestartable(String node) {
-    requireNotCutOff(node);
+    requireNotPartitioned(node);
     if (stalledDisks.containsKey(node)) {
       throw new IllegalStateException(
-          "the disk of " + node + " is stalled, and its process could not end; resume it first");
+          "the disk of " + node + " is stalled, so its process cannot exit; resume the disk first");
     }
   }
 
   /**
-   * {@link #restart Restarts} every node in turn, who leads now last: an upgrade. Each waits until
-   * the cluster is whole.
+   * {@linkplain #restart Restarts} the nodes one at a time, as in a rolling upgrade. The current
+   * leader restarts last. Waits for the cluster to be healthy before and after each restart.
+   *
+   * @throws IllegalStateException if a node is partitioned, a disk is stalled, or the timeout
+   *     expires
    */
   public void rollingRestart() {
     nodes().forEach(this::requireRestartable);
-    awaitWhole();
+    awaitHealthy();
     var leader = leader();
     var order = new ArrayList<>(nodes());
     order.remove(leader);
     order.add(leader);
     for (var node : order) {
       restart(node);
-      awaitWhole();
+      awaitHealthy();
     }
   }
 
-  /** Freezes the node's process (SIGSTOP): its connections stay open, and nothing answers. */
+  /**
+   * Pauses a node's process with SIGSTOP. Its connections stay open, but it does not respond.
+   *
+   * @param node the name of a running node
+   */
   public void pause(String node) {
     signal("STOP", node);
   }
 
-  /** Lets a frozen node go on. */
+  /**
+   * Resumes a {@linkplain #pause paused} node with SIGCONT.
+   *
+   * @param node the name of the node
+   */
   public void resume(String node) {
     signal("CONT", node);
   }
@@ -194,68 +286,102 @@ public final class ClusterControl {
   }
 
   /**
-   * Kills the node, empties its data directory and starts it: a machine that was replaced. It
-   * rejoins the other nodes, and never bootstraps a new cluster.
+   * Kills a node, empties its data directory and starts it again, which simulates replacing the
+   * machine. The node rejoins the other nodes and never bootstraps a new cluster.
+   *
+   * @param node the name of the node
    */
   public void wipe(String node) {
-    Faults.run(new Wipe(node, processes)::strike);
+    Faults.run(new Wipe(node, processes)::inject);
     start(node);
   }
 
-  /** The leader hands over to whoever is best placed. Returns who leads now. */
+  /**
+   * Transfers leadership to the most suitable node.
+   *
+   * @return the name of the new leader
+   * @throws QuorateException if the transfer fails
+   */
   public String stepDown() {
     return admin.withTimeout(timeout).stepDown().leader();
   }
 
-  /** The leader hands over to this voter, as soon as it is fit to lead. */
+  /**
+   * Transfers leadership to the given voter, retrying until that node is able to become leader.
+   *
+   * @param node the name of a voter
+   * @throws IllegalStateException if the timeout expires
+   */
   public void transferTo(String node) {
     processes.node(node);
     await(
-        node + " does not lead",
+        node + " is not the leader",
         () -> Optional.of(admin.withTimeout(timeout).transferLeadership(node, timeout)));
   }
 
   /**
-   * As before maintenance: the node hands leadership over, soon after this returns, and does not
-   * lead; it still serves. See {@link #awaitLeaderOtherThan}.
+   * Drains a node, as an operator would before maintenance. A drained node keeps serving requests
+   * but is not eligible for leadership. If the node is the leader, it transfers leadership shortly
+   * after this method returns; use {@link #awaitLeaderOtherThan} to wait for the transfer.
+   *
+   * @param node the name of the node
+   * @throws QuorateException if the request fails
    */
   public void drain(String node) {
     processes.node(node);
     var _ = admin.withTimeout(timeout).drainNode(node, false);
   }
 
-  /** A drained node may lead again. */
+  /**
+   * Makes a {@linkplain #drain drained} node eligible for leadership again.
+   *
+   * @param node the name of the node
+   * @throws QuorateException if the request fails
+   */
   public void undrain(String node) {
     processes.node(node);
     var _ = admin.withTimeout(timeout).drainNode(node, true);
   }
 
-  // ---- what happens to disks ----
+  // ---- disk faults ----
 
   /**
-   * Why the node's disk cannot be stalled; empty = it can. It takes Linux, root, fsfreeze and a
-   * file system for that node's data alone: the kit makes none, all nodes are in one temporary
-   * folder.
+   * Checks the prerequisites of {@link #stallDisk}: Linux, root privileges, {@code fsfreeze}, and a
+   * dedicated file system for the node's data. The test kit does not create that file system; it
+   * puts all nodes in one temporary directory.
+   *
+   * @param node the name of the node
+   * @return the reason why the disk cannot be stalled, or empty if it can
    */
   public Optional<String> missingForStalledDisk(String node) {
-    return Faults.call(() -> stall(node).refusal());
+    return Faults.call(() -> stall(node).unsupportedReason());
   }
 
   /**
-   * The node's disk hangs (fsfreeze): what writes to it blocks, and nothing fails. Undone by {@link
-   * StalledDisk#close}, by {@link #resumeDisk}, by {@link #heal}, and within 40 s in any case.
+   * Stalls a node's disk with {@code fsfreeze}, so that writes to it block without failing. The
+   * stall lasts until {@link StalledDisk#close}, {@link #resumeDisk} or {@link #heal} is called,
+   * and at most 40 seconds.
+   *
+   * @param node the name of the node
+   * @return a handle that resumes the disk when closed
+   * @throws IllegalStateException if the disk is already stalled, or a {@linkplain
+   *     #missingForStalledDisk prerequisite} is missing
    */
   public StalledDisk stallDisk(String node) {
     if (stalledDisks.containsKey(node)) {
-      throw new IllegalStateException("the disk of " + node + " is stalled already");
+      throw new IllegalStateException("the disk of " + node + " is already stalled");
     }
-    var made = new StalledDisk(stall(node));
-    inject(made.stall);
-    stalledDisks.put(node, made);
-    return made;
+    var handle = new StalledDisk(stall(node));
+    inject(handle.stall);
+    stalledDisks.put(node, handle);
+    return handle;
   }
 
-  /** Lets a stalled disk go on; nothing happens to one that is not. */
+  /**
+   * Resumes a node's stalled disk. Does nothing if the disk is not stalled.
+   *
+   * @param node the name of the node
+   */
   public void resumeDisk(String node) {
     processes.node(node);
     var stalled = stalledDisks.get(node);
@@ -264,11 +390,11 @@ public final class ClusterControl {
 
   private DiskStall stall(String node) {
     processes.node(node);
-    // Tests write to their working directory.
+    // Tests write to their working directory, so its file system must not be frozen.
     return new DiskStall(node, processes, List.of(Path.of("").toAbsolutePath()));
   }
 
-  /** A disk that hangs until this is closed. */
+  /** Represents a disk stall, which lasts until this handle is closed. Not thread-safe. */
   public final class StalledDisk implements AutoCloseable {
     private final DiskStall stall;
 
@@ -276,77 +402,107 @@ public final class ClusterControl {
       this.stall = stall;
     }
 
+    /** Resumes the disk. Does nothing if it has already been resumed. */
     @Override
     public void close() {
       if (stalledDisks.remove(stall.node(), this)) Faults.run(stall::undo);
     }
   }
 
-  // ---- what happens to the network ----
+  // ---- network faults ----
 
-  /** Why this machine cannot cut connections; empty = it can. It takes Linux, root and nft. */
+  /**
+   * Checks the prerequisites of {@link #partition}: Linux, root privileges, {@code nft}, and more
+   * than one node.
+   *
+   * @return the reason why partitions cannot be created, or empty if they can
+   */
   public Optional<String> missingForPartitions() {
-    if (nodes().size() == 1) return Optional.of("there is no other node to be cut off from");
-    return Faults.call(() -> new Partition(nodes().getFirst(), processes).refusal());
+    if (nodes().size() == 1) return Optional.of("a single-node cluster cannot be partitioned");
+    return Faults.call(() -> new Partition(nodes().getFirst(), processes).unsupportedReason());
   }
 
   /**
-   * A node that is to be cut off, while its clients reach it as before: {@code
-   * partition("n1").from("n2")}. One at a time; it is undone by {@link Cut#close}, by {@link
-   * #heal}, and after ten minutes in any case.
+   * Begins a network partition between a node and its peers, as in {@code
+   * partition("n1").from("n2")}. Clients can still reach the node.
+   *
+   * <p>Only one partition can exist at a time. It lasts until {@link NetworkPartition#close} or
+   * {@link #heal} is called, and at most ten minutes.
+   *
+   * @param node the name of the node to isolate
+   * @return a builder that selects the other side and creates the partition
    */
-  public CutOff partition(String node) {
+  public PartitionBuilder partition(String node) {
     processes.node(node);
-    return new CutOff(node);
+    return new PartitionBuilder(node);
   }
 
-  /** Says from whom. */
-  public final class CutOff {
+  /** Selects the peers from which a node is partitioned. Not thread-safe. */
+  public final class PartitionBuilder {
     private final String node;
 
-    private CutOff(String node) {
+    private PartitionBuilder(String node) {
       this.node = node;
     }
 
-    /** From these nodes, both ways. */
-    public Cut from(String... others) {
-      return cut(List.of(others));
+    /**
+     * Partitions the node from the given nodes, in both directions.
+     *
+     * @param others the names of one or more other nodes
+     * @return a handle that heals the partition when closed
+     * @throws IllegalArgumentException if {@code others} is empty or contains the node itself
+     * @throws IllegalStateException if a partition already exists, one of the nodes is not running,
+     *     or a {@linkplain ClusterControl#missingForPartitions prerequisite} is missing
+     */
+    public NetworkPartition from(String... others) {
+      return create(List.of(others));
     }
 
-    /** From all other nodes, both ways. */
-    public Cut fromAll() {
-      return cut(nodes().stream().filter(other -> !other.equals(node)).toList());
+    /**
+     * Partitions the node from all other nodes, in both directions.
+     *
+     * @return a handle that heals the partition when closed
+     * @throws IllegalArgumentException if the cluster has only one node
+     * @throws IllegalStateException if a partition already exists, a node is not running, or a
+     *     {@linkplain ClusterControl#missingForPartitions prerequisite} is missing
+     */
+    public NetworkPartition fromAll() {
+      return create(nodes().stream().filter(other -> !other.equals(node)).toList());
     }
 
-    private Cut cut(List<String> others) {
-      if (cut != null) {
+    private NetworkPartition create(List<String> others) {
+      if (activePartition != null) {
         throw new IllegalStateException(
-            cut.partition.node() + " is cut off already; heal that first, one at a time can be");
+            activePartition.partition.node()
+                + " is already partitioned; partitions are created one at a time, so heal it"
+                + " first");
       }
       if (others.isEmpty() || others.contains(node)) {
-        throw new IllegalArgumentException("a node is cut off from others, not from " + others);
+        throw new IllegalArgumentException(
+            "expected one or more other nodes to partition from, found " + others);
       }
       var all = new ArrayList<>(others);
       all.add(node);
       for (var each : all) {
-        // Its connections are found by its process.
+        // A node's connections are looked up through its process.
         if (NodeProcess.find(processes.node(each)).isEmpty()) {
-          throw new IllegalStateException(each + " does not run, so that it cannot be cut off");
+          throw new IllegalStateException(each + " is not running and cannot be partitioned");
         }
       }
-      var made = new Cut(new Partition(node, others, LONGEST_CUT, processes), all);
-      inject(made.partition);
-      cut = made;
-      return made;
+      var handle =
+          new NetworkPartition(new Partition(node, others, MAX_PARTITION_DURATION, processes), all);
+      inject(handle.partition);
+      activePartition = handle;
+      return handle;
     }
   }
 
-  /** A cut that is there until it is closed. */
-  public final class Cut implements AutoCloseable {
+  /** Represents a network partition, which lasts until this handle is closed. Not thread-safe. */
+  public final class NetworkPartition implements AutoCloseable {
     private final Partition partition;
     private final List<String> nodes;
 
-    private Cut(Partition partition, List<String> nodes) {
+    private NetworkPartition(Partition partition, List<String> nodes) {
       this.partition = partition;
       this.nodes = nodes;
     }
@@ -355,10 +511,11 @@ public final class ClusterControl {
       return nodes.contains(node);
     }
 
+    /** Heals the partition. Does nothing if it has already been healed. */
     @Override
     public void close() {
-      if (cut != this) return;
-      cut = null;
+      if (activePartition != this) return;
+      activePartition = null;
       Faults.run(partition::undo);
     }
   }
@@ -367,11 +524,11 @@ public final class ClusterControl {
   private static void inject(Fault fault) {
     Faults.run(
         () -> {
-          var refusal = fault.refusal();
+          var refusal = fault.unsupportedReason();
           if (refusal.isPresent()) throw new IllegalStateException(refusal.get());
           try {
             fault.prepare();
-            fault.strike();
+            fault.inject();
           } catch (IOException | RuntimeException e) {
             fault.undo();
             throw e;
@@ -379,58 +536,63 @@ public final class ClusterControl {
         });
   }
 
-  /** What would outlive the nodes, or keep them from ending. */
-  void healMachine() {
+  /**
+   * Undoes disk stalls and partitions, which would outlive the nodes or prevent them from exiting.
+   */
+  void healHostFaults() {
     try {
       List.copyOf(stalledDisks.values()).forEach(StalledDisk::close);
     } finally {
-      if (cut != null) cut.close();
+      if (activePartition != null) activePartition.close();
     }
   }
 
   /**
-   * Undoes every fault: disks, connections, frozen nodes, ended ones, drained ones. Waits until all
-   * nodes serve.
+   * Undoes all faults and blocks until every node is serving requests. Resumes stalled disks and
+   * paused nodes, heals the partition, starts killed nodes, and undrains drained nodes.
+   *
+   * @throws IllegalStateException if the timeout expires
    */
   public void heal() {
-    healMachine();
-    var ended = new ArrayList<String>();
+    healHostFaults();
+    var stopped = new ArrayList<String>();
     for (var node : processes.nodes()) {
       if (NodeProcess.find(node).isPresent()) {
         resume(node.name());
       } else {
-        ended.add(node.name());
+        stopped.add(node.name());
       }
     }
-    ended.forEach(this::start);
-    await("it is not whole", this::undrainUntilWhole);
+    stopped.forEach(this::start);
+    await("the cluster is not healthy", this::undrainUntilHealthy);
   }
 
-  private Optional<ClusterStatus> undrainUntilWhole() {
-    var now = admin.status();
-    for (var node : now.nodes()) {
+  private Optional<ClusterStatus> undrainUntilHealthy() {
+    var status = admin.status();
+    for (var node : status.nodes()) {
       if (node.state().equals("draining")) {
         var _ = admin.drainNode(node.id(), true);
       }
     }
-    return Optional.of(now).filter(this::isWhole);
+    return Optional.of(status).filter(this::isHealthy);
   }
 
   // ---- waiting ----
 
-  private <T> T await(String unless, Supplier<Optional<T>> look) {
+  private <T> T await(String timeoutMessage, Supplier<Optional<T>> probe) {
     var deadline = System.nanoTime() + timeout.toNanos();
-    var last = "";
+    var lastError = "";
     do {
       try {
-        var found = look.get();
+        var found = probe.get();
         if (found.isPresent()) return found.get();
-        last = "";
+        lastError = "";
       } catch (QuorateException e) {
-        last = ": " + e.getMessage();
+        lastError = ": " + e.getMessage();
       }
-      Faults.run(() -> Thread.sleep(LOOK_MS));
+      Faults.run(() -> Thread.sleep(POLL_INTERVAL_MS));
     } while (System.nanoTime() < deadline);
-    throw new IllegalStateException("after %d s %s%s".formatted(timeout.toSeconds(), unless, last));
+    throw new IllegalStateException(
+        "timed out after %d s: %s%s".formatted(timeout.toSeconds(), timeoutMessage, lastError));
   }
 }

@@ -2,26 +2,29 @@ package io.quorate.testkit;
 
 import java.util.concurrent.Callable;
 
-/** Turns what faults may throw into what tests need not declare. */
+/**
+ * Converts the checked exceptions of fault injection into unchecked ones, so that tests need not
+ * declare them.
+ */
 final class Faults {
   private Faults() {}
 
-  /** Something that is done to a process or to the machine. */
-  interface Deed {
+  /** An action on a process or on the host that may throw a checked exception. */
+  interface Action {
     void run() throws Exception;
   }
 
-  static void run(Deed deed) {
+  static void run(Action action) {
     call(
         () -> {
-          deed.run();
+          action.run();
           return true;
         });
   }
 
-  static <T> T call(Callable<T> question) {
+  static <T> T call(Callable<T> callable) {
     try {
-      return question.call();
+      return callable.call();
     } catch (RuntimeException e) {
       throw e;
     } catch (InterruptedException e) {

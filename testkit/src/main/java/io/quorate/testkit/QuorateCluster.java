@@ -9,9 +9,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives a test class a cluster of real server processes. Parameters of type {@link ClusterControl}
- * and {@link io.quorate.client.QuorateClient} are injected into constructors, tests and lifecycle
- * methods.
+ * Starts a cluster of real server processes for a JUnit test class. Parameters of type {@link
+ * ClusterControl} and {@link io.quorate.client.QuorateClient} are injected into constructors, test
+ * methods and lifecycle methods.
  *
  * {@snippet :
  * @QuorateCluster(nodes = 3)
@@ -24,6 +24,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *   }
  * }
  * }
+ *
+ * <p>All tests of the class share the cluster, so they must not run concurrently. Before each test,
+ * all faults are undone; stored data is kept.
  */
 @Documented
 @Inherited
@@ -31,18 +34,32 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(QuorateExtension.class)
 public @interface QuorateCluster {
-  /** Voters, 1 to 31. */
+  /**
+   * Specifies the number of voting nodes.
+   *
+   * @return the number of voters, from 1 to 31
+   */
   int nodes() default 3;
 
-  /** Members without a vote. */
+  /**
+   * Specifies the number of non-voting nodes.
+   *
+   * @return the number of learners
+   */
   int learners() default 0;
 
   /**
-   * Configuration of all nodes, {@code key=value} as in {@code quorate up --set}. Machines that
-   * build many things at once keep their leaders longer with {@code preset=ci}.
+   * Specifies settings for all nodes. On busy build machines, {@code preset=ci} makes leadership
+   * more stable.
+   *
+   * @return the settings, each as {@code key=value}, as for {@code quorate up --set}
    */
   String[] settings() default {};
 
-  /** How long the cluster may take to start, and to be whole again after a fault; seconds. */
+  /**
+   * Specifies how long the cluster may take to start, or to become healthy after a fault.
+   *
+   * @return the timeout in seconds
+   */
   int timeoutSeconds() default 90;
 }

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Carries out {@link QuorateCluster}. JUnit closes the cluster with the class that it belongs to.
+ * The JUnit extension that implements {@link QuorateCluster}. JUnit closes the cluster when the
+ * test class that owns it has finished.
  */
 final class QuorateExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
@@ -21,11 +22,11 @@ final class QuorateExtension
   @Override
   public void beforeAll(ExtensionContext context) throws Exception {
     if (context.getStore(NAMESPACE).get(TestCluster.class) != null) return;
-    var wanted = context.getRequiredTestClass().getAnnotation(QuorateCluster.class);
-    context.getStore(NAMESPACE).put(TestCluster.class, TestCluster.start(wanted));
+    var annotation = context.getRequiredTestClass().getAnnotation(QuorateCluster.class);
+    context.getStore(NAMESPACE).put(TestCluster.class, TestCluster.start(annotation));
   }
 
-  /** Of the class, or of the one around it. */
+  /** Returns the cluster of the test class or of an enclosing class. */
   private static TestCluster find(ExtensionContext context) {
     return Objects.requireNonNull(
         context.getStore(NAMESPACE).get(TestCluster.class, TestCluster.class));
@@ -39,7 +40,7 @@ final class QuorateExtension
   @Override
   public void afterEach(ExtensionContext context) throws Exception {
     if (context.getExecutionException().isPresent()) {
-      System.err.println(find(context).account());
+      System.err.println(find(context).failureReport());
     }
   }
 

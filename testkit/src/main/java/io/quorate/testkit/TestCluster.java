@@ -12,19 +12,19 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The cluster of one test class, and what belongs to it. */
+/** Owns the server processes, the client and the temporary directory of one test class. */
 final class TestCluster implements AutoCloseable {
-  private static final Duration GRACE = Duration.ofSeconds(5);
-  private static final int LINES = 30;
+  private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(5);
+  private static final int LOG_TAIL_LINES = 30;
 
-  private final Path folder;
+  private final Path directory;
   private final LocalCluster processes;
   private final QuorateClient client;
   private final ClusterControl control;
   private boolean failed;
 
-  private TestCluster(Path folder, LocalCluster processes, Duration timeout) {
-    this.folder = folder;
+  private TestCluster(Path directory, LocalCluster processes, Duration timeout) {
+    this.directory = directory;
     this.processes = processes;
     this.client =
         QuorateClient.builder()
@@ -34,19 +34,18 @@ final class TestCluster implements AutoCloseable {
     this.control = new ClusterControl(processes, client.admin(), timeout);
   }
 
-  static TestCluster start(QuorateCluster wanted) throws IOException, InterruptedException {
-    var folder = Files.createTempDirectory("quorate-test");
+  static TestCluster start(QuorateCluster annotation) throws IOException, InterruptedException {
+    var directory = Files.createTempDirectory("quorate-test");
     var processes =
         LocalCluster.create(
-            folder,
-            wanted.nodes(),
-            wanted.learners(),
-            Ports.blocks(wanted.nodes() + wanted.learners()),
-            settings(wanted),
+            directory,
+            annotation.nodes(),
+            annotation.learners(),
+            Ports.blocks(annotation.nodes() + annotation.learners()),
+            settings(annotation),
             System.getenv());
-    var timeout = Duration.ofSeconds(wanted.timeoutSeconds());
-    // Processes outlive the JVM that started them; one that is ended in the middle takes them
-    // along.
+    var timeout = Duration.ofSeconds(annotation.timeoutSeconds());
+    // Child processes outlive the JVM, so kill them if the JVM exits in the middle of a test run.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> killAll(processes), "quorate-testkit"));
     try {
       processes.up(timeout);
@@ -54,7 +53,7 @@ final class TestCluster implements AutoCloseable {
       killAll(processes);
       throw e;
     }
-    return new TestCluster(folder, processes, timeout);
+    return new TestCluster(directory, processes, timeout);
   }
 
   private static void killAll(LocalCluster processes) {
@@ -62,11 +61,11 @@ final class TestCluster implements AutoCloseable {
       NodeProcess.find(node).ifPresent(ProcessHandle::destroyForcibly);
   }
 
-  private static Map<String, String> settings(QuorateCluster wanted) {
+  private static Map<String, String> settings(QuorateCluster annotation) {
     var settings = new LinkedHashMap<String, String>();
-    // Tests start nodes again and again, and have no time for it.
+    // Tests restart nodes frequently and cannot afford the warm-up.
     settings.put("election.warm_up", "false");
-    for (var pair : wanted.settings()) {
+    for (var pair : annotation.settings()) {
       var equals = pair.indexOf('=');
       if (equals < 1) {
         throw new IllegalArgumentException(
@@ -85,13 +84,17 @@ final class TestCluster implements AutoCloseable {
     return control;
   }
 
-  /** What the nodes said last, for whoever has to find out why a test failed. */
-  String account() throws IOException {
+  /**
+   * Returns the tail of each node's log, to help diagnose a failed test. Also prevents {@link
+   * #close} from deleting the cluster's files.
+   */
+  String failureReport() throws IOException {
     failed = true;
-    var text = new StringBuilder("The cluster of the failed test; it stays in " + folder + "\n");
+    var text =
+        new StringBuilder("The test failed; the cluster's files are kept in " + directory + "\n");
     for (var node : processes.nodes()) {
       text.append("--- ").append(node.name()).append('\n');
-      text.append(new LogFile(node.log()).tail(LINES)).append('\n');
+      text.append(new LogFile(node.log()).tail(LOG_TAIL_LINES)).append('\n');
     }
     return text.toString();
   }
@@ -100,11 +103,11 @@ final class TestCluster implements AutoCloseable {
   public void close() {
     client.close();
     try {
-      control.healMachine();
+      control.healHostFaults();
     } finally {
       Faults.run(
           () -> {
-            processes.stop(processes.nodes(), GRACE);
+            processes.stop(processes.nodes(), SHUTDOWN_GRACE_PERIOD);
             if (!failed) processes.wipe();
           });
     }

@@ -1,13 +1,13 @@
 /**
- * A real cluster for the tests of programs that use Quorate: {@link
- * io.quorate.testkit.QuorateCluster} on a test class starts processes as {@code quorate up} does,
- * {@link io.quorate.testkit.ClusterControl} breaks them as {@code quorate drill} does. The nodes
- * run with the class path of the tests, so there is nothing else to install; tests need Java 25 as
- * the server does.
+ * Provides real clusters for testing applications that use Quorate. Annotating a test class with
+ * {@link io.quorate.testkit.QuorateCluster} starts server processes as {@code quorate up} does, and
+ * {@link io.quorate.testkit.ClusterControl} injects faults as {@code quorate drill} does. The nodes
+ * run on the test class path, so nothing else has to be installed. Like the server, the tests
+ * require Java 25.
  *
- * <p>A cluster belongs to a test class and lives as long as its tests run. Before each test it is
- * made whole again, whatever the one before left: keys stay, faults do not. When a test has failed,
- * the ends of the nodes' logs are printed and their folder stays.
+ * <p>Each test class has its own cluster, which runs until the class has finished. Before each
+ * test, any faults left by the previous test are undone; stored keys are kept. If a test fails, the
+ * tail of each node's log is printed and the cluster's directory is kept.
  */
 @NullMarked
 package io.quorate.testkit;

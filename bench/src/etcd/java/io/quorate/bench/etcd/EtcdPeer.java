@@ -9,8 +9,8 @@ import io.quorate.bench.etcd.api.MaintenanceGrpc;
 import io.quorate.bench.etcd.api.PutRequest;
 import io.quorate.bench.etcd.api.StatusRequest;
 import io.quorate.bench.etcd.api.StatusResponse;
+import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Place;
 import io.quorate.bench.peers.Servers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Row;
@@ -23,19 +23,22 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** etcd. Ports of a node: 0 for clients, 1 for its peers. */
+/** Runs a three-node etcd cluster. Each node uses port offset 0 for clients and 1 for peers. */
 public final class EtcdPeer extends Servers implements Peer {
-  /** As etcd's own benchmark has them; one connection would be one thread of this process. */
+  /**
+   * The number of connections, as in etcd's own benchmark. A single connection would limit the
+   * client to one thread.
+   */
   private static final int CONNECTIONS = 16;
 
-  private static final long ANSWER_SECONDS = 2;
+  private static final long TIMEOUT_SECONDS = 2;
 
-  private List<Place> places = List.of();
+  private List<NodeLocation> locations = List.of();
   private String leader = "";
   private String version = "";
 
   @Override
-  public boolean isCompiledLate() {
+  public boolean isJitCompiled() {
     return false;
   }
 
@@ -46,34 +49,34 @@ public final class EtcdPeer extends Servers implements Peer {
 
   @Override
   public Optional<String> meaning(Row row) {
-    var what =
+    var description =
         switch (row.work()) {
           case PUT -> "Put at the leader";
           case GET -> "linearizable Range at the leader";
-          case GET_LEASE -> "linearizable Range at the leader, there are no reads by lease";
+          case GET_LEASE -> "linearizable Range at the leader (etcd has no lease reads)";
           case GET_FOLLOWER -> "linearizable Range at the followers";
           case GET_EVENTUAL -> "serializable Range at the followers";
         };
-    return Optional.of("%s; connections: %d".formatted(what, row.connections(CONNECTIONS)));
+    return Optional.of("%s; connections: %d".formatted(description, row.connections(CONNECTIONS)));
   }
 
   @Override
-  public void start(Path folder) throws IOException {
-    places = Place.three(folder);
-    for (var place : places) launch(command(place), place.folder());
-    await("etcd takes writes", this::takesWrites);
+  public void start(Path directory) throws IOException {
+    locations = NodeLocation.allocateThree(directory);
+    for (var location : locations) launch(command(location), location.directory());
+    await("etcd accepts writes", this::acceptsWrites);
   }
 
-  // The quota: the default of 2 GiB is for clusters that nobody writes to all the time.
-  private List<String> command(Place place) {
-    var client = "http://" + place.address(0);
-    var peer = "http://" + place.address(1);
+  // Raises the backend quota, because the default of 2 GiB is too small for continuous writes.
+  private List<String> command(NodeLocation location) {
+    var client = "http://" + location.address(0);
+    var peer = "http://" + location.address(1);
     return List.of(
         "etcd",
         "--name",
-        place.name(),
+        location.name(),
         "--data-dir",
-        place.folder().resolve("data").toString(),
+        location.directory().resolve("data").toString(),
         "--listen-client-urls",
         client,
         "--advertise-client-urls",
@@ -83,7 +86,7 @@ public final class EtcdPeer extends Servers implements Peer {
         "--initial-advertise-peer-urls",
         peer,
         "--initial-cluster",
-        places.stream()
+        locations.stream()
             .map(each -> each.name() + "=http://" + each.address(1))
             .collect(Collectors.joining(",")),
         "--initial-cluster-state",
@@ -96,18 +99,18 @@ public final class EtcdPeer extends Servers implements Peer {
         "error");
   }
 
-  /** Learns who leads, too. */
-  private boolean takesWrites() {
-    for (var place : places) {
-      var channel = open(place.address(0));
+  /** Returns whether the leader accepts a write, and records the leader's address and version. */
+  private boolean acceptsWrites() {
+    for (var location : locations) {
+      var channel = open(location.address(0));
       try {
         var status = status(channel);
         if (status.getLeader() != status.getHeader().getMemberId()) continue;
         var _ =
             KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build());
-        leader = place.address(0);
+        leader = location.address(0);
         version = status.getVersion();
         return true;
       } finally {
@@ -119,11 +122,11 @@ public final class EtcdPeer extends Servers implements Peer {
 
   private static StatusResponse status(ManagedChannel channel) {
     return MaintenanceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .status(StatusRequest.getDefaultInstance());
   }
 
-  // Futures complete on the threads of the sockets, as those of Quorate's client do.
+  // Complete futures on the I/O threads, as the Quorate client does in this benchmark.
   private static ManagedChannel open(String address) {
     return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
         .directExecutor()
@@ -154,8 +157,8 @@ public final class EtcdPeer extends Servers implements Peer {
     return switch (work) {
       case PUT, GET, GET_LEASE -> List.of(leader);
       case GET_FOLLOWER, GET_EVENTUAL ->
-          places.stream()
-              .map(place -> place.address(0))
+          locations.stream()
+              .map(location -> location.address(0))
               .filter(address -> !address.equals(leader))
               .toList();
     };

@@ -13,34 +13,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to etcd under load: a call for each operation, its keys and values not copied. */
+/**
+ * Sends load over one etcd connection, with one RPC per operation and without copying keys or
+ * values.
+ */
 record EtcdTarget(KVStub calls, boolean serializable) implements Target {
   private static final long DEADLINE_SECONDS = 5;
 
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
-    var answer = new Answer<PutResponse>();
+    var future = new ResponseFuture<PutResponse>();
     stub()
         .put(
             PutRequest.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setValue(UnsafeByteOperations.unsafeWrap(value))
                 .build(),
-            answer);
-    return answer;
+            future);
+    return future;
   }
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    var answer = new Answer<RangeResponse>();
+    var future = new ResponseFuture<RangeResponse>();
     stub()
         .range(
             RangeRequest.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setSerializable(serializable)
                 .build(),
-            answer);
-    return answer;
+            future);
+    return future;
   }
 
   private KVStub stub() {
@@ -48,8 +51,8 @@ record EtcdTarget(KVStub calls, boolean serializable) implements Target {
   }
 
   @Override
-  public boolean isHit(@Nullable Object answer) {
-    return answer instanceof RangeResponse response && response.getKvsCount() > 0;
+  public boolean isHit(@Nullable Object result) {
+    return result instanceof RangeResponse response && response.getKvsCount() > 0;
   }
 
   @Override

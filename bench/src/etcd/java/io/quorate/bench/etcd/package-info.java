@@ -1,6 +1,6 @@
 /**
- * etcd beside Quorate: the server is Debian's; the client is plain gRPC, with as little of our own
- * as possible, so that what is measured is etcd.
+ * Benchmark adapter for etcd. The server comes from Debian's package. The client is a minimal gRPC
+ * stub, so that the results reflect etcd rather than the adapter.
  */
 @NullMarked
 package io.quorate.bench.etcd;

@@ -1,41 +1,45 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Measured;
+import io.quorate.bench.turns.RowMeasurement;
 import java.util.List;
 
 /**
- * The rows of HEAD, whose rounds are the first, and of another commit.
+ * The benchmark results of HEAD and of a baseline commit. In each row, the first list of rounds
+ * belongs to HEAD.
  *
- * @param commit its short hash
- * @param loss in percent, past which a row fails
+ * @param commit the short hash of the baseline commit
+ * @param threshold the regression threshold in percent, above which a row fails
  */
-record Comparison(String commit, double loss, List<Measured> rows) {
-  /** Exit codes of {@code bench/compare}. */
-  static final int KEPT = 0;
+record Comparison(String commit, double threshold, List<RowMeasurement> rows) {
+  /** The exit code of {@code bench/compare} if no row regressed. */
+  static final int EXIT_PASSED = 0;
 
-  static final int LOST = 1;
-  static final int NOT_MEASURED = 3;
+  static final int EXIT_REGRESSED = 1;
+  static final int EXIT_NOT_MEASURED = 3;
 
   Comparison {
     rows = List.copyOf(rows);
   }
 
-  Verdict verdict(Measured row) {
-    return Verdict.of(row, loss);
+  Verdict verdict(RowMeasurement row) {
+    return Verdict.of(row, threshold);
   }
 
-  /** What was measured and lost stays lost, whatever could not be measured. */
+  /**
+   * Returns the exit code. A measured regression takes precedence over rows that could not be
+   * measured.
+   */
   int exitCode() {
-    if (any(Verdict.Lost.class)) return LOST;
-    return isPartial() ? NOT_MEASURED : KEPT;
+    if (anyVerdict(Verdict.Regressed.class)) return EXIT_REGRESSED;
+    return isPartial() ? EXIT_NOT_MEASURED : EXIT_PASSED;
   }
 
-  /** Whether a row lacks rounds. */
+  /** Returns whether any row could not be measured completely. */
   boolean isPartial() {
-    return any(Verdict.NotMeasured.class);
+    return anyVerdict(Verdict.NotMeasured.class);
   }
 
-  private boolean any(Class<? extends Verdict> kind) {
+  private boolean anyVerdict(Class<? extends Verdict> kind) {
     return rows.stream().map(this::verdict).anyMatch(kind::isInstance);
   }
 }

@@ -1,22 +1,22 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.RoundsText;
+import io.quorate.bench.turns.RowMeasurement;
 import io.quorate.bench.turns.Spread;
 import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** The comparison for people: a table, and below it what must be known to read it. */
+/** Formats a comparison as a text table, followed by a legend and notes. */
 final class ComparisonText {
   private static final String LEGEND =
       """
 
-      Medians [lowest to highest] of the rounds. RATE: operations a second. NODES, GENERATOR:
-      processor time of an operation, of all three nodes and of the client. Ratio: HEAD's median
-      by the other's; above 1 HEAD does more, or takes longer.
+      Values are medians [lowest to highest] of the rounds. RATE is operations per second. NODES and
+      GENERATOR are the CPU time per operation of all three nodes and of the client. The ratio is
+      HEAD's median divided by the baseline's; above 1, HEAD has a higher rate or takes longer.
       """;
 
   private final Comparison comparison;
@@ -31,13 +31,13 @@ final class ComparisonText {
 
   private String text() {
     var text = new StringBuilder(table().toString()).append(LEGEND);
-    text.append(RoundsText.surroundings(comparison.rows().stream().flatMap(this::all).toList()));
+    text.append(RoundsText.backgroundLoad(comparison.rows().stream().flatMap(this::all).toList()));
     comparison.rows().forEach(row -> text.append(errors(row)));
     comparison.rows().forEach(row -> text.append(verdict(row)));
-    return text.append(end()).toString();
+    return text.append(conclusion()).toString();
   }
 
-  private Stream<Round> all(Measured row) {
+  private Stream<Round> all(RowMeasurement row) {
     return Stream.concat(row.first().stream(), row.second().stream());
   }
 
@@ -73,7 +73,7 @@ final class ComparisonText {
     return "%.1f [%.1f to %.1f]".formatted(cpu.median(), cpu.min(), cpu.max());
   }
 
-  private void ratios(Table table, Measured row) {
+  private void ratios(Table table, RowMeasurement row) {
     table.row(
         "",
         "ratio",
@@ -82,46 +82,51 @@ final class ComparisonText {
         "",
         ratio(row, Round::p50),
         "",
-        comparison.verdict(row).word());
+        comparison.verdict(row).label());
   }
 
-  private static String ratio(Measured row, ToDoubleFunction<Round> figure) {
+  private static String ratio(RowMeasurement row, ToDoubleFunction<Round> metric) {
     if (row.first().isEmpty() || row.second().isEmpty()) return "-";
     return "%.3f"
         .formatted(
-            Spread.of(row.first(), figure).median() / Spread.of(row.second(), figure).median());
+            Spread.of(row.first(), metric).median() / Spread.of(row.second(), metric).median());
   }
 
-  private String errors(Measured row) {
-    var our = Round.errors(row.first());
-    var their = Round.errors(row.second());
-    if (our + their == 0) return "";
+  private String errors(RowMeasurement row) {
+    var headErrors = Round.errors(row.first());
+    var baselineErrors = Round.errors(row.second());
+    if (headErrors + baselineErrors == 0) return "";
     return "Errors in %s: HEAD %,d, %s %,d.\n"
-        .formatted(row.row(), our, comparison.commit(), their);
+        .formatted(row.row(), headErrors, comparison.commit(), baselineErrors);
   }
 
-  private String verdict(Measured row) {
+  private String verdict(RowMeasurement row) {
     return switch (comparison.verdict(row)) {
-      case Verdict.Kept _ -> "";
+      case Verdict.Passed _ -> "";
       case Verdict.Unclear it ->
-          "Unclear: %s: %s, but the spreads overlap.\n"
-              .formatted(row.row(), String.join(", ", it.why()));
-      case Verdict.Lost it -> "LOST: %s: %s.\n".formatted(row.row(), String.join(", ", it.why()));
+          "Unclear: %s: %s, but the ranges overlap.\n"
+              .formatted(row.row(), String.join(", ", it.details()));
+      case Verdict.Regressed it ->
+          "LOST: %s: %s.\n".formatted(row.row(), String.join(", ", it.details()));
       case Verdict.NotMeasured it ->
-          "NOT MEASURED: %s, but for %d and %d rounds: %s\n"
-              .formatted(row.row(), row.first().size(), row.second().size(), firstLine(it.why()));
+          "NOT MEASURED: %s, after %d and %d rounds: %s\n"
+              .formatted(
+                  row.row(), row.first().size(), row.second().size(), firstLine(it.details()));
     };
   }
 
-  /** The rest, lines of a log, was told when it happened. */
-  private static String firstLine(String why) {
-    return why.lines().findFirst().orElse("");
+  /**
+   * Returns the first line of a failure. The remaining lines are log output that was already
+   * printed.
+   */
+  private static String firstLine(String reason) {
+    return reason.lines().findFirst().orElse("");
   }
 
-  private String end() {
-    if (comparison.isPartial()) return "PARTIAL: not everything could be measured.\n";
-    if (comparison.exitCode() == Comparison.LOST) return "";
-    return "Nothing is lost: no figure is more than %s %% worse with spreads apart.\n"
-        .formatted(comparison.loss());
+  private String conclusion() {
+    if (comparison.isPartial()) return "PARTIAL: some rows could not be measured.\n";
+    if (comparison.exitCode() == Comparison.EXIT_REGRESSED) return "";
+    return "No regression: no metric is more than %s %% worse with non-overlapping ranges.\n"
+        .formatted(comparison.threshold());
   }
 }

@@ -2,12 +2,12 @@ package io.quorate.bench.compare;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.bench.turns.Callers;
 import io.quorate.bench.turns.Load;
+import io.quorate.bench.turns.LoadDriver;
+import io.quorate.bench.turns.ProgressLog;
 import io.quorate.bench.turns.QuorateClients;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Say;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.ObjectInputStream;
@@ -19,15 +19,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The generator of load for one side: this tree's, in a process of its own that has the client of
- * the side's jars.
+ * Runs this tree's load generator in a child process that uses the client library of the build
+ * under test.
  */
 public final class Generator implements AutoCloseable {
   private final Process process;
   private final ObjectOutputStream tasks;
-  private final ObjectInputStream answers;
+  private final ObjectInputStream responses;
 
-  /** A round of a row; without seconds, all keys are put instead. */
+  /** A request to measure one round of a row, or to preload all keys if {@code seconds} is 0. */
   private record Task(Row row, int number, int seconds, List<Long> nodes, List<Long> waiting)
       implements Serializable {
     @Nullable Round run(List<String> endpoints) throws IOException, InterruptedException {
@@ -43,11 +43,15 @@ public final class Generator implements AutoCloseable {
     }
   }
 
-  /** {@code libraries}: the folder of the side's jars. */
+  /**
+   * Starts the child process.
+   *
+   * @param libraries the directory that contains the jars of the build under test
+   */
   Generator(Path libraries, List<String> endpoints) throws IOException {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
-    // A heap of fixed size and one thread of garbage collection: it is not what shall be measured.
+    // A fixed heap and a single GC thread keep the generator from affecting the measurement.
     command.addAll(List.of("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC"));
     command.addAll(
         List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
@@ -57,26 +61,26 @@ public final class Generator implements AutoCloseable {
     command.addAll(endpoints);
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     tasks = new ObjectOutputStream(process.getOutputStream());
-    tasks.flush(); // each side waits for the other's first bytes
-    answers = new ObjectInputStream(process.getInputStream());
+    tasks.flush(); // each process blocks on the other's stream header
+    responses = new ObjectInputStream(process.getInputStream());
   }
 
-  /** In the process of its own. */
+  /** Runs in the child process, and executes tasks from standard input until it is closed. */
   public static void main(String[] endpoints) throws Exception {
-    var answers = new ObjectOutputStream(Say.takeOutput());
-    answers.flush();
+    var responses = new ObjectOutputStream(ProgressLog.reserveStdout());
+    responses.flush();
     try (var tasks = new ObjectInputStream(System.in)) {
       while (true) {
-        answers.writeObject(answer((Task) tasks.readObject(), List.of(endpoints)));
-        answers.flush();
+        responses.writeObject(execute((Task) tasks.readObject(), List.of(endpoints)));
+        responses.flush();
       }
     } catch (EOFException e) {
-      System.exit(0); // nothing more is to be measured
+      System.exit(0); // no more tasks
     }
   }
 
-  /** Its result, or why there is none. */
-  private static @Nullable Object answer(Task task, List<String> endpoints)
+  /** Runs a task and returns its result, or an error message if it fails. */
+  private static @Nullable Object execute(Task task, List<String> endpoints)
       throws InterruptedException {
     try {
       return task.run(endpoints);
@@ -85,11 +89,11 @@ public final class Generator implements AutoCloseable {
     }
   }
 
-  Callers callers(Row row) {
-    return new Callers() {
+  LoadDriver callers(Row row) {
+    return new LoadDriver() {
       @Override
       public void fill() throws IOException {
-        var _ = ask(new Task(row, 0, 0, List.of(), List.of()));
+        var _ = submit(new Task(row, 0, 0, List.of(), List.of()));
       }
 
       @Override
@@ -97,7 +101,7 @@ public final class Generator implements AutoCloseable {
           int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
           throws IOException {
         return (Round)
-            requireNonNull(ask(new Task(row, number, seconds, ids(nodes), ids(waiting))));
+            requireNonNull(submit(new Task(row, number, seconds, ids(nodes), ids(waiting))));
       }
 
       @Override
@@ -109,13 +113,13 @@ public final class Generator implements AutoCloseable {
     return processes.stream().map(ProcessHandle::pid).toList();
   }
 
-  private @Nullable Object ask(Task task) throws IOException {
+  private @Nullable Object submit(Task task) throws IOException {
     tasks.writeObject(task);
     tasks.flush();
     try {
-      var answer = answers.readObject();
-      if (answer instanceof String failure) throw new IOException(failure);
-      return answer;
+      var response = responses.readObject();
+      if (response instanceof String failure) throw new IOException(failure);
+      return response;
     } catch (ClassNotFoundException e) {
       throw new IOException(e);
     }

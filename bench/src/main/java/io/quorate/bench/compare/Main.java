@@ -1,9 +1,9 @@
 package io.quorate.bench.compare;
 
+import io.quorate.bench.turns.AlternatingRunner;
 import io.quorate.bench.turns.Machine;
-import io.quorate.bench.turns.Measured;
-import io.quorate.bench.turns.Say;
-import io.quorate.bench.turns.Turns;
+import io.quorate.bench.turns.ProgressLog;
+import io.quorate.bench.turns.RowMeasurement;
 import io.quorate.json.Json;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -17,20 +17,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Compares the jar of this build with that of a commit, which the script has built; see {@code
- * docs/concepts/performance.md}. What it must know beside the arguments comes in system properties.
+ * Compares the performance of this build with that of a baseline commit, which {@code
+ * bench/compare} has already built; see {@code docs/concepts/performance.md}. The script passes
+ * paths and commit names as system properties.
  */
 public final class Main {
-  /** The script makes 1 of it, with which a JVM also ends that cannot start. */
-  private static final int EXIT_LOST = 10;
+  /**
+   * The exit code for a regression. The script maps it to 1, which cannot be used here because a
+   * JVM that fails to start also exits with 1.
+   */
+  private static final int EXIT_REGRESSED = 10;
 
   private final Options options;
   private final String command;
-  private final Side head;
-  private final Side commit;
+  private final QuorateBuild head;
+  private final QuorateBuild commit;
   private final Map<String, String> versions = new TreeMap<>();
 
-  private Main(Options options, String command, Side head, Side commit) {
+  private Main(Options options, String command, QuorateBuild head, QuorateBuild commit) {
     this.options = options;
     this.command = command;
     this.head = head;
@@ -39,9 +43,9 @@ public final class Main {
 
   public static void main(String[] arguments) throws Exception {
     var options = Options.orExit(arguments);
-    var head = new Side("HEAD", Path.of("../cli/target/quorate.jar").toRealPath());
-    var commit = new Side(property("commit"), Path.of(property("jar")));
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> end(head, commit), "compare-end"));
+    var head = new QuorateBuild("HEAD", Path.of("../cli/target/quorate.jar").toRealPath());
+    var commit = new QuorateBuild(property("commit"), Path.of(property("jar")));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> stopAll(head, commit), "compare-end"));
     var command = "bench/compare " + String.join(" ", arguments);
     System.exit(new Main(options, command, head, commit).run(Path.of(property("folder"))));
   }
@@ -52,72 +56,78 @@ public final class Main {
     return value;
   }
 
-  /** When somebody ends us, so that nothing of ours is left. */
-  private static void end(Side head, Side commit) {
+  /** Stops all child processes and both clusters when the JVM shuts down. */
+  private static void stopAll(QuorateBuild head, QuorateBuild commit) {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     head.close();
     commit.close();
   }
 
-  /** The data of both sides is in {@code folder}; it is kept when something went wrong. */
-  private int run(Path folder) throws IOException, InterruptedException {
-    var output = Say.takeOutput();
-    var machine = Machine.of(folder);
+  /**
+   * Runs the comparison and returns the exit code. Both clusters store their data in {@code
+   * folder}, which is kept if a measurement failed.
+   */
+  private int run(Path directory) throws IOException, InterruptedException {
+    var output = ProgressLog.reserveStdout();
+    var machine = Machine.of(directory);
     var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    Say.line("%s%n%s, %s", command, machine, began);
-    var comparison = new Comparison(commit.name(), options.loss(), measure(folder));
+    ProgressLog.line("%s%n%s, %s", command, machine, began);
+    var comparison = new Comparison(commit.name(), options.threshold(), measure(directory));
     output.printf(
         "%s%n%s, %s%nHEAD is %s, compared with %s; %s%n%s%n",
-        command, machine, began, property("head"), commit.name(), versions, doubts(machine));
+        command, machine, began, property("head"), commit.name(), versions, warnings(machine));
     output.print(ComparisonText.of(comparison));
     write(machine, began, comparison);
     if (comparison.isPartial()) {
-      Say.line("the logs are kept in %s", folder);
+      ProgressLog.line("the logs are kept in %s", directory);
     } else {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
     }
-    return comparison.exitCode() == Comparison.LOST ? EXIT_LOST : comparison.exitCode();
+    return comparison.exitCode() == Comparison.EXIT_REGRESSED
+        ? EXIT_REGRESSED
+        : comparison.exitCode();
   }
 
-  private List<Measured> measure(Path folder) throws InterruptedException {
+  private List<RowMeasurement> measure(Path directory) throws InterruptedException {
     try (head;
         commit) {
       try {
-        start(head, folder);
-        start(commit, folder);
+        start(head, directory);
+        start(commit, directory);
       } catch (IOException | RuntimeException | AssertionError e) {
-        Say.loudly("NOTHING CAN BE COMPARED: %s", e);
+        ProgressLog.warn("CANNOT START THE CLUSTERS: %s", e);
         return options.rows().stream()
-            .map(row -> new Measured(row, List.of(), List.of(), e.toString()))
+            .map(row -> new RowMeasurement(row, List.of(), List.of(), e.toString()))
             .toList();
       }
-      var rows = new ArrayList<Measured>();
-      var turns = new Turns(head, commit, options.lengths());
-      for (var row : options.rows()) rows.add(turns.measure(row));
+      var rows = new ArrayList<RowMeasurement>();
+      var runner = new AlternatingRunner(head, commit, options.durations());
+      for (var row : options.rows()) rows.add(runner.measure(row));
       return rows;
     }
   }
 
-  private void start(Side side, Path folder) throws IOException, InterruptedException {
-    Turns.start(side, folder);
+  private void start(QuorateBuild side, Path directory) throws IOException, InterruptedException {
+    AlternatingRunner.start(side, directory);
     versions.put(side.name(), side.version());
   }
 
-  /** What makes the comparison worth less; a line each. */
-  private String doubts(Machine machine) throws IOException {
-    var doubts = new StringBuilder();
+  /** Returns one warning line for each condition that makes the comparison less reliable. */
+  private String warnings(Machine machine) throws IOException {
+    var warnings = new StringBuilder();
     if (machine.isInMemory())
-      doubts.append("THE DATA IS IN MEMORY: an fsync costs nothing there.\n");
+      warnings.append("THE DATA IS IN MEMORY: the results do not include the cost of fsync.\n");
     if (head.hasCache() != commit.hasCache()) {
-      doubts.append("ONLY ONE SIDE HAS AN AOT CACHE: mvn package without quorate.aot.skip.\n");
+      warnings.append(
+          "ONLY ONE SIDE HAS AN AOT CACHE: run mvn package without quorate.aot.skip.\n");
     }
-    return doubts.toString();
+    return warnings.toString();
   }
 
   private void write(Machine machine, Instant began, Comparison comparison) throws IOException {
     var file = options.json();
     if (file == null) return;
-    var lengths = options.lengths();
+    var durations = options.durations();
     var document =
         Json.fields()
             .add("command", command)
@@ -126,9 +136,9 @@ public final class Main {
             .add("head", property("head"))
             .add("commit", commit.name())
             .add("versions", versions)
-            .add("rounds", lengths.rounds())
-            .add("seconds", lengths.seconds())
-            .add("warm_up", lengths.warmUp())
+            .add("rounds", durations.rounds())
+            .add("seconds", durations.seconds())
+            .add("warm_up", durations.warmUp())
             .addAll(ComparisonJson.of(comparison));
     Files.writeString(file, Json.text(document) + "\n");
   }

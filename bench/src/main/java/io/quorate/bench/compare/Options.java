@@ -1,34 +1,38 @@
 package io.quorate.bench.compare;
 
+import io.quorate.bench.turns.AlternatingRunner;
 import io.quorate.bench.turns.Arguments;
 import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Turns;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code bench/compare} is asked for.
+ * The command-line options of {@code bench/compare}.
  *
- * @param commit as git knows it; whether there is one is for the script to find out
- * @param loss in percent, past which a row fails
- * @param json a file for all rounds
+ * @param commit the baseline as a Git revision, which the script validates
+ * @param threshold the regression threshold in percent, above which a row fails
+ * @param json the output file for the results of all rounds, or null for none
  */
 record Options(
-    String commit, List<Row> rows, Turns.Lengths lengths, double loss, @Nullable Path json) {
+    String commit,
+    List<Row> rows,
+    AlternatingRunner.Durations durations,
+    double threshold,
+    @Nullable Path json) {
   private static final List<Row> ROWS = List.of(Row.PUT_256, Row.PUT_1, Row.GET_256, Row.GET_1);
 
   private static final Pattern PERCENT = Pattern.compile("(\\d{1,2}(\\.\\d+)?)%?");
 
-  /** Throws {@link IllegalArgumentException} when they make no sense. */
+  /** Parses the arguments. Throws {@link IllegalArgumentException} if they are invalid. */
   static Options parse(List<String> arguments) {
     String commit = null;
     var rows = ROWS;
     var rounds = 5;
     var seconds = 10;
     var warmUp = 45;
-    var loss = 10.0;
+    var threshold = 10.0;
     Path json = null;
     for (var rest = arguments.iterator(); rest.hasNext(); ) {
       var name = rest.next();
@@ -42,18 +46,19 @@ record Options(
         case "--rounds" -> rounds = Arguments.rounds(value);
         case "--seconds" -> seconds = Arguments.seconds(value);
         case "--warm-up" -> warmUp = Arguments.warmUp(value);
-        case "--loss" -> loss = percent(value);
+        case "--loss" -> threshold = percent(value);
         case "--json" -> json = Arguments.json(value);
         default -> throw new IllegalArgumentException("unknown option: " + name);
       }
     }
     if (commit == null) {
-      throw new IllegalArgumentException("it needs a commit to compare with, such as HEAD~1");
+      throw new IllegalArgumentException("specify a commit to compare with, such as HEAD~1");
     }
-    return new Options(commit, rows, new Turns.Lengths(rounds, seconds, warmUp), loss, json);
+    return new Options(
+        commit, rows, new AlternatingRunner.Durations(rounds, seconds, warmUp), threshold, json);
   }
 
-  /** Ends the process with exit code 2, and says why, when they make no sense. */
+  /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */
   static Options orExit(String[] arguments) {
     return Arguments.orExit("bench/compare", () -> parse(List.of(arguments)));
   }
@@ -61,13 +66,13 @@ record Options(
   private static String onlyOne(@Nullable String before, String commit) {
     if (before == null) return commit;
     throw new IllegalArgumentException(
-        "it compares with one commit; found \"%s\" and \"%s\"".formatted(before, commit));
+        "expected one commit, but got \"%s\" and \"%s\"".formatted(before, commit));
   }
 
   private static double percent(String value) {
     var percent = PERCENT.matcher(value);
     if (percent.matches()) return Double.parseDouble(percent.group(1));
     throw new IllegalArgumentException(
-        "--loss is a percentage from 0 to less than 100; found \"" + value + "\"");
+        "--loss must be a percentage from 0 to less than 100; got \"" + value + "\"");
   }
 }

@@ -1,62 +1,67 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Measured;
+import io.quorate.bench.turns.RowMeasurement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What has become of a row. */
+/** The result of comparing one row between HEAD and the baseline. */
 sealed interface Verdict {
-  /** Nothing is worse by more than the loss. */
-  record Kept() implements Verdict {}
+  /** No metric is worse by more than the regression threshold. */
+  record Passed() implements Verdict {}
 
   /**
-   * A median is worse by more than the loss, but the spreads overlap: it may be chance.
+   * A median is worse by more than the threshold, but the ranges overlap, so the difference may be
+   * noise.
    *
-   * @param why a sentence on each figure
+   * @param details one sentence for each affected metric
    */
-  record Unclear(List<String> why) implements Verdict {
+  record Unclear(List<String> details) implements Verdict {
     public Unclear {
-      why = List.copyOf(why);
+      details = List.copyOf(details);
     }
   }
 
   /**
-   * A median is worse by more than the loss, and the spreads do not overlap.
+   * A median is worse by more than the threshold, and the ranges do not overlap.
    *
-   * @param why a sentence on each figure
+   * @param details one sentence for each affected metric
    */
-  record Lost(List<String> why) implements Verdict {
-    public Lost {
-      why = List.copyOf(why);
+  record Regressed(List<String> details) implements Verdict {
+    public Regressed {
+      details = List.copyOf(details);
     }
   }
 
-  /** There are not all of its rounds. */
-  record NotMeasured(String why) implements Verdict {}
+  /** The row failed before all of its rounds were measured. */
+  record NotMeasured(String details) implements Verdict {}
 
-  /** {@code loss} is in percent; HEAD's rounds are the first. */
-  static Verdict of(Measured row, double loss) {
+  /**
+   * Returns the verdict for a row whose first list of rounds belongs to HEAD.
+   *
+   * @param threshold the regression threshold in percent
+   */
+  static Verdict of(RowMeasurement row, double threshold) {
     var failure = row.failure();
     if (failure != null) return new NotMeasured(failure);
-    var lost = new ArrayList<String>();
+    var regressions = new ArrayList<String>();
     var unclear = new ArrayList<String>();
-    for (var figure : Figure.values()) {
-      var worse = figure.worse(row.first(), row.second());
-      if (worse > loss) {
-        var apart = figure.apart(row.first(), row.second());
-        (apart ? lost : unclear).add(figure.told(worse));
+    for (var metric : RegressionMetric.values()) {
+      var worse = metric.percentWorse(row.first(), row.second());
+      if (worse > threshold) {
+        var disjoint = metric.rangesAreDisjoint(row.first(), row.second());
+        (disjoint ? regressions : unclear).add(metric.describe(worse));
       }
     }
-    if (!lost.isEmpty()) return new Lost(lost);
-    return unclear.isEmpty() ? new Kept() : new Unclear(unclear);
+    if (!regressions.isEmpty()) return new Regressed(regressions);
+    return unclear.isEmpty() ? new Passed() : new Unclear(unclear);
   }
 
-  /** The word of reports. */
-  default String word() {
+  /** Returns the label that reports use for this verdict. */
+  default String label() {
     return switch (this) {
-      case Kept _ -> "kept";
+      case Passed _ -> "kept";
       case Unclear _ -> "unclear";
-      case Lost _ -> "LOST";
+      case Regressed _ -> "LOST";
       case NotMeasured _ -> "NOT MEASURED";
     };
   }

@@ -1,12 +1,12 @@
 /**
- * This build beside another commit: {@code bench/compare}, a guard against what makes Quorate
- * slower.
+ * Implements {@code bench/compare}, which detects performance regressions by comparing this build
+ * with another commit.
  *
- * <p>The script builds the other commit and starts {@code Main}. A {@code Side} is a local cluster
- * that a jar has started itself, with its own {@code quorate up}: so what a commit changes in the
- * flags of a node's JVM, or in its settings, is compared too. Its load comes from a {@code
- * Generator}, a process with the client of the same jars. {@link io.quorate.bench.turns.Turns}
- * measures the two in turns, and {@code Verdict} says of each row whether HEAD has lost something.
+ * <p>The script builds the other commit and starts {@code Main}. Each {@code QuorateBuild} starts a
+ * local cluster with its own {@code quorate up}, so changes to JVM flags and default settings are
+ * part of the comparison. Its load comes from a {@code Generator} process that uses the same
+ * build's client. {@link io.quorate.bench.turns.AlternatingRunner} measures the two builds
+ * alternately, and {@code Verdict} decides for each row whether HEAD has regressed.
  */
 @NullMarked
 package io.quorate.bench.compare;

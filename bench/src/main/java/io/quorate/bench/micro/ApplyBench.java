@@ -24,14 +24,14 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.BenchmarkParams;
 
 /**
- * The time of a put in {@code Engine.apply}: the key's record, the session's result, the change log
- * and the digest, written to RocksDB as one batch per entry. {@code leader…} has the entry as an
- * object, which takes some ten nanoseconds a put to make; {@code follower…} has its bytes and
- * decodes them too.
+ * Measures the time per put in {@code Engine.apply}, which writes the key's record, the session's
+ * result, the change log and the digest to RocksDB in one batch per entry. The {@code leader…}
+ * benchmarks start from an entry object, which takes about ten nanoseconds per put to build. The
+ * {@code follower…} benchmarks start from bytes and include decoding.
  *
- * <p>RocksDB flushes and compacts meanwhile, on threads of its own: on few processors that slows
- * down what is measured, as it does in a server. Not measured: Raft, its log and fsync, how results
- * find their callers.
+ * <p>RocksDB flushes and compacts on background threads, which slows the benchmark on machines with
+ * few CPUs, as it does a server. Raft, the log, fsync and the delivery of results to callers are
+ * not measured.
  */
 @State(Scope.Benchmark)
 @Threads(1)
@@ -42,8 +42,8 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 @Fork(2)
 public class ApplyBench {
   /**
-   * Changes kept. The server keeps a million unless told otherwise; so few that the log is full
-   * from the beginning, and trimmed all the time as it is in a node that is not new.
+   * The number of changes to retain. The server's default is one million. This smaller value keeps
+   * the change log full and constantly trimmed from the start, as on a long-running node.
    */
   @Param("100000")
   public long changes;
@@ -62,7 +62,7 @@ public class ApplyBench {
     engine.close();
   }
 
-  /** What is in the log of a follower. */
+  /** Encoded entries, as a follower reads them from its log. */
   @State(Scope.Benchmark)
   public static class Log {
     private final EncodedEntries entries = new EncodedEntries();
@@ -112,7 +112,7 @@ public class ApplyBench {
   private List<AppliedCommand> apply(Entry entry) {
     var applied = engine.apply(entry);
     if (!(applied.getLast().result() instanceof Result.PutDone)) {
-      throw new IllegalStateException("a put was answered " + applied.getLast());
+      throw new IllegalStateException("unexpected result of a put: " + applied.getLast());
     }
     return applied;
   }

@@ -6,32 +6,37 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Entries of one client's puts as a follower finds them in its log. They are encoded before
- * anything is measured and come again and again: each time only the sequences are written over,
- * which takes a few nanoseconds for a put.
+ * Supplies one client's puts as encoded log entries. The entries are encoded before the measurement
+ * and reused. Only the sequence numbers are patched on each use, which takes a few nanoseconds per
+ * put.
  */
 final class EncodedEntries {
   private static final int PUTS = 100_000;
   private static final byte SEQUENCE_TAG = 0x10;
   private static final byte ACKNOWLEDGED_TAG = 0x18;
 
-  /** Of a number with its tag; {@link Sequences} keeps numbers as long as they are. */
+  /**
+   * The encoded size of a sequence number including its tag. {@link Sequences} keeps this size
+   * constant.
+   */
   private static final int NUMBER_BYTES = 6;
 
   private static final class Template {
     private final byte[] bytes;
 
-    /** Where the sequence of each operation begins, which the acknowledged one follows. */
-    private final int[] marks;
+    /**
+     * The offset of each operation's sequence number. The acknowledged sequence number follows it.
+     */
+    private final int[] offsets;
 
     Template(byte[] bytes, int operations) {
       this.bytes = bytes;
-      this.marks = marks(bytes, operations);
+      this.offsets = offsets(bytes, operations);
     }
 
     byte[] with(long first, long acknowledged) {
-      for (var i = 0; i < marks.length; i++) {
-        mark(first + i, acknowledged, bytes, marks[i]);
+      for (var i = 0; i < offsets.length; i++) {
+        writeSequences(first + i, acknowledged, bytes, offsets[i]);
       }
       return bytes;
     }
@@ -39,9 +44,9 @@ final class EncodedEntries {
 
   private final List<Template> templates = new ArrayList<>();
   private final Sequences sequences = new Sequences();
-  private int turn;
+  private int nextTemplate;
 
-  /** Encodes entries of so many puts, some 100,000 puts in all. */
+  /** Encodes entries of {@code count} puts each, about 100,000 puts in total. */
   void fill(long sessionId, int count, Puts puts) {
     for (var left = PUTS; left > 0; left -= count) {
       var bytes = EntryCodec.encode(new Writer(sessionId).next(count, puts::next));
@@ -49,40 +54,41 @@ final class EncodedEntries {
     }
   }
 
-  /** It is written over when the entries begin again. */
+  /** Returns the next entry. The array is overwritten when the entry is reused. */
   byte[] next() {
-    var template = templates.get(turn);
-    turn = turn + 1 == templates.size() ? 0 : turn + 1;
-    var first = sequences.begin(template.marks.length);
+    var template = templates.get(nextTemplate);
+    nextTemplate = nextTemplate + 1 == templates.size() ? 0 : nextTemplate + 1;
+    var first = sequences.begin(template.offsets.length);
     return template.with(first, sequences.acknowledged());
   }
 
-  private static int[] marks(byte[] entry, int count) {
+  private static int[] offsets(byte[] entry, int count) {
     var written = new Sequences();
     var first = written.begin(count);
-    var marks = new int[count];
-    var mark = new byte[2 * NUMBER_BYTES];
+    var offsets = new int[count];
+    var pattern = new byte[2 * NUMBER_BYTES];
     for (var i = 0; i < count; i++) {
-      mark(first + i, written.acknowledged(), mark, 0);
-      marks[i] = find(mark, entry, i == 0 ? 0 : marks[i - 1] + mark.length);
+      writeSequences(first + i, written.acknowledged(), pattern, 0);
+      offsets[i] = find(pattern, entry, i == 0 ? 0 : offsets[i - 1] + pattern.length);
     }
-    return marks;
+    return offsets;
   }
 
-  private static int find(byte[] mark, byte[] entry, int from) {
-    for (var at = from; at + mark.length <= entry.length; at++) {
-      if (Arrays.equals(mark, 0, mark.length, entry, at, at + mark.length)) return at;
+  private static int find(byte[] pattern, byte[] entry, int from) {
+    for (var at = from; at + pattern.length <= entry.length; at++) {
+      if (Arrays.equals(pattern, 0, pattern.length, entry, at, at + pattern.length)) return at;
     }
-    throw new IllegalStateException("a LogCommand has another form than log.proto said once");
+    throw new IllegalStateException(
+        "cannot find the sequence fields; the encoding of LogCommand in log.proto has changed");
   }
 
-  private static void mark(long sequence, long acknowledged, byte[] to, int offset) {
-    number(SEQUENCE_TAG, sequence, to, offset);
-    number(ACKNOWLEDGED_TAG, acknowledged, to, offset + NUMBER_BYTES);
+  private static void writeSequences(long sequence, long acknowledged, byte[] to, int offset) {
+    writeVarint(SEQUENCE_TAG, sequence, to, offset);
+    writeVarint(ACKNOWLEDGED_TAG, acknowledged, to, offset + NUMBER_BYTES);
   }
 
-  /** As Protocol Buffers write it: seven bits a byte, the lowest first. */
-  private static void number(byte tag, long number, byte[] to, int offset) {
+  /** Writes a tag and a Protocol Buffers varint: seven bits per byte, least significant first. */
+  private static void writeVarint(byte tag, long number, byte[] to, int offset) {
     to[offset] = tag;
     for (var i = 1; i < NUMBER_BYTES; i++) {
       var more = i + 1 < NUMBER_BYTES ? 0x80 : 0;

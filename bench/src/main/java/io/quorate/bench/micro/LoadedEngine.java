@@ -13,30 +13,33 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * An engine that holds all keys and one session, in a temporary folder; flushed as {@code
- * StateFlusher} of the server does, by a thread of its own.
+ * An engine in a temporary directory, preloaded with all keys and one session. A background thread
+ * flushes it like the server's {@code StateFlusher}.
  */
 final class LoadedEngine implements AutoCloseable {
   static final long TERM = 1;
-  private static final int LOAD = 250;
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final int LOAD_BATCH_SIZE = 250;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-  private final TemporaryDirectory folder = TemporaryDirectory.create();
-  private final Engine engine = Engine.open(folder.path(), ServerDefaults.store());
+  private final TemporaryDirectory directory = TemporaryDirectory.create();
+  private final Engine engine = Engine.open(directory.path(), ServerDefaults.store());
   private final long sessionId;
   private final PeriodicTask flusher;
   private long index;
-  private long lastFlushNanos = System.nanoTime(); // only touched by the flusher
+  private long lastFlushNanos = System.nanoTime(); // confined to the flusher thread
 
   LoadedEngine(Puts puts) {
     sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();
-    for (var key = 0; key < Puts.KEYS; key += LOAD) {
+    for (var key = 0; key < Puts.KEYS; key += LOAD_BATCH_SIZE) {
       var chunk =
-          IntStream.range(key, key + LOAD).mapToObj(puts::to).map(ProposedCommand::of).toList();
+          IntStream.range(key, key + LOAD_BATCH_SIZE)
+              .mapToObj(puts::to)
+              .map(ProposedCommand::of)
+              .toList();
       var _ = apply(entry(chunk));
     }
     engine.flush();
-    flusher = new PeriodicTask("quorate-flusher", LOOK, this::flushIfDue);
+    flusher = new PeriodicTask("quorate-flusher", POLL_INTERVAL, this::flushIfDue);
   }
 
   private void flushIfDue() {
@@ -72,6 +75,6 @@ final class LoadedEngine implements AutoCloseable {
   public void close() {
     flusher.close();
     engine.close();
-    folder.close();
+    directory.close();
   }
 }

@@ -6,15 +6,18 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Puts of 256 random bytes to 100,000 keys of 16 bytes, drawn uniformly; the same ones in every
- * run.
+ * Generates puts of 256 random bytes to 100,000 uniformly chosen 16-byte keys. The sequence is the
+ * same in every run.
  */
 final class Puts {
   static final int KEYS = 100_000;
   private static final int VALUE_BYTES = 256;
   private static final long SEED = 1;
 
-  /** Few enough to stay in a cache, as a value does that has just been read from a socket. */
+  /**
+   * The number of distinct values. They fit in the CPU cache, like a value that was just read from
+   * a socket.
+   */
   private static final int VALUES = 1_024;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
@@ -36,7 +39,7 @@ final class Puts {
     return to(random.nextInt(KEYS));
   }
 
-  /** To the key with this number. */
+  /** Returns a put to the key with the given number. */
   KvOperation.Put to(int key) {
     return new KvOperation.Put(keys[key], values[random.nextInt(VALUES)]);
   }

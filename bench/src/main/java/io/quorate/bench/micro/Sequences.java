@@ -1,18 +1,21 @@
 package io.quorate.bench.micro;
 
 /**
- * A client's sequences, entry by entry, as of a client that is kept busy: two entries are in
- * flight, so each operation acknowledges those of the entry before the last one.
+ * Generates the sequence numbers of a busy client that has two entries in flight. Each operation
+ * therefore acknowledges the entry before the previous one.
  */
 final class Sequences {
-  /** Above it and below 2^35 a sequence is five bytes long in the log. */
+  /** The first sequence number. All numbers from here to 2^35 are encoded in five bytes. */
   private static final long BASE = 1L << 28;
 
   private long last = BASE;
   private long lastOfPrevious = BASE;
   private long acknowledged = BASE;
 
-  /** Begins an entry; answers the sequence of its first operation, which the others follow. */
+  /**
+   * Starts an entry and returns the sequence number of its first operation. The other operations
+   * are numbered consecutively.
+   */
   long begin(int operations) {
     acknowledged = lastOfPrevious;
     lastOfPrevious = last;
@@ -20,7 +23,7 @@ final class Sequences {
     return lastOfPrevious + 1;
   }
 
-  /** What every operation of the entry says to have received. */
+  /** Returns the highest sequence number that the operations of the current entry acknowledge. */
   long acknowledged() {
     return acknowledged;
   }

@@ -4,7 +4,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.store.StoreOptions;
 import java.util.Map;
 
-/** The settings of a server that is told nothing but its name. */
+/** The default configuration of a server. */
 public final class ServerDefaults {
   static final NodeConfig CONFIG =
       NodeConfig.load(
@@ -12,7 +12,7 @@ public final class ServerDefaults {
 
   private ServerDefaults() {}
 
-  /** As the server derives them. */
+  /** Returns the store options that the server derives from its default configuration. */
   public static StoreOptions store() {
     var memtable = CONFIG.state().memtable();
     return new StoreOptions(

@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A folder below the default one for temporary files, deleted with all that is in it. */
+/** A temporary directory that is deleted recursively on close. */
 record TemporaryDirectory(Path path) implements AutoCloseable {
   static TemporaryDirectory create() {
     try {

@@ -6,9 +6,9 @@ import io.quorate.command.ProposedCommand;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 
-/** Packs one client's puts into entries, as the leader does. */
+/** Batches one client's puts into log entries, as the leader does. */
 final class Writer {
-  /** Of all entries: cluster time stands still, so that nothing expires. */
+  /** The timestamp of all entries. Cluster time does not advance, so nothing expires. */
   static final long TIME_MS = 1_800_000_000_000L;
 
   private final long sessionId;

@@ -1,13 +1,13 @@
 /**
- * Parts of Quorate alone, measured with JMH: {@code bench/micro}.
+ * JMH microbenchmarks of individual components, run with {@code bench/micro}.
  *
- * <p>A bench says in its comment what it measures and what not. All of them put values of 256 bytes
- * to 100,000 keys of 16 ({@link io.quorate.bench.micro.Puts}), as {@code bench/peers} does, and
- * count puts, not log entries. Benches named {@code …1}, {@code …75} and {@code …256} work on
- * entries of so many puts.
+ * <p>The class comment of each benchmark states what it includes and excludes. Like {@code
+ * bench/peers}, all of them put 256-byte values to 100,000 keys of 16 bytes ({@link
+ * io.quorate.bench.micro.Puts}). Results are per put, not per log entry. The suffixes {@code 1},
+ * {@code 75} and {@code 256} give the number of puts per entry.
  *
- * <p>What a part needs of a server has the server's default settings; what stands round it is a
- * hand-written fake. Only one thread drives a bench.
+ * <p>Components use the server's default settings, and their collaborators are hand-written fakes.
+ * Each benchmark is driven by a single thread.
  */
 @NullMarked
 package io.quorate.bench.micro;

@@ -6,11 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Programs in the jars of a store: run by the JDK that we run on. */
+/** Helpers for running a Java-based store from its own jars on the current JDK. */
 public final class Jvm {
   private Jvm() {}
 
-  /** The command of a JVM with the class path of {@code peer}, up to the main class. */
+  /**
+   * Returns a {@code java} command with the class path of {@code peer}. The caller appends the main
+   * class.
+   */
   public static List<String> command(Peer peer, List<String> flags) {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
@@ -21,7 +24,7 @@ public final class Jvm {
     return command;
   }
 
-  /** The version in the name of the jar {@code artifact-VERSION.jar}. */
+  /** Returns the version in the file name of the peer's jar {@code artifact-VERSION.jar}. */
   public static String version(Peer peer, String artifact) {
     return jars(peer).stream()
         .map(jar -> jar.getFileName().toString())
@@ -33,6 +36,6 @@ public final class Jvm {
 
   private static List<Path> jars(Peer peer) {
     if (peer.getClass().getClassLoader() instanceof StoreLoader loader) return loader.jars();
-    throw new IllegalArgumentException(peer.name() + " has no jars of its own");
+    throw new IllegalArgumentException(peer.name() + " was not loaded from a separate class path");
   }
 }

@@ -3,7 +3,7 @@ package io.quorate.bench.peers;
 import io.quorate.bench.peers.Result.Compared;
 import io.quorate.bench.peers.Result.Failed;
 import io.quorate.bench.turns.Machine;
-import io.quorate.bench.turns.Say;
+import io.quorate.bench.turns.ProgressLog;
 import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.store.DurableFiles;
@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.TreeMap;
 
-/** Compares Quorate with each peer that is asked for; see {@code docs/concepts/performance.md}. */
+/**
+ * Compares the performance of Quorate with each of the selected stores; see {@code
+ * docs/concepts/performance.md}.
+ */
 public final class Main {
   private final Options options;
   private final String command;
@@ -32,27 +35,28 @@ public final class Main {
 
   public static void main(String[] arguments) throws Exception {
     var options = Options.orExit(arguments);
-    Runtime.getRuntime().addShutdownHook(new Thread(Main::endChildren, "peers-end"));
+    Runtime.getRuntime().addShutdownHook(new Thread(Main::killChildren, "peers-end"));
     System.exit(new Main(options, "bench/peers " + String.join(" ", arguments)).run());
   }
 
-  /** When somebody ends us, so that nothing of ours is left. */
-  private static void endChildren() {
+  /** Kills all child processes when the JVM shuts down. */
+  private static void killChildren() {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
   }
 
-  /** The exit code: 1 when there is not a single result. */
+  /** Runs all comparisons and returns the exit code, which is 1 if none produced a result. */
   private int run() throws IOException, InterruptedException {
-    var output = Say.takeOutput();
+    var output = ProgressLog.reserveStdout();
     var base = Files.createDirectories(Path.of("target", "peers").toAbsolutePath());
-    var folder = Files.createTempDirectory(base, "run-");
-    var machine = Machine.of(folder);
+    var directory = Files.createTempDirectory(base, "run-");
+    var machine = Machine.of(directory);
     var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    Say.line("%s%n%s, %s", command, machine, began);
-    if (machine.isInMemory()) Say.loudly("%s is in memory: an fsync costs nothing there", folder);
+    ProgressLog.line("%s%n%s, %s", command, machine, began);
+    if (machine.isInMemory())
+      ProgressLog.warn("%s is in memory: the results do not include the cost of fsync", directory);
     var results = new ArrayList<Result>();
     for (var mode : options.modes()) {
-      results.addAll(compare(mode, folder.resolve(mode.configName())));
+      results.addAll(compare(mode, directory.resolve(mode.configName())));
     }
     results.sort(Comparator.comparing(Result::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);
@@ -61,25 +65,25 @@ public final class Main {
     return results.stream().anyMatch(Compared.class::isInstance) ? 0 : 1;
   }
 
-  private List<Result> compare(ReplicationMode mode, Path folder)
+  private List<Result> compare(ReplicationMode mode, Path directory)
       throws IOException, InterruptedException {
     var results = new ArrayList<Result>();
-    try (var pairs = new Pairs(options, mode, versions)) {
+    try (var pairs = new PeerComparison(options, mode, versions)) {
       for (var name : options.peers()) {
         Peer peer;
         try {
           peer = StoreLoader.load(name);
         } catch (IOException | ServiceConfigurationError e) {
-          results.addAll(Pairs.failed(options, mode, name, e.toString()));
+          results.addAll(PeerComparison.failed(options, mode, name, e.toString()));
           continue;
         }
-        results.addAll(pairs.compare(peer, folder));
+        results.addAll(pairs.compare(peer, directory));
       }
     }
     if (results.stream().anyMatch(Failed.class::isInstance)) {
-      Say.line("the logs are kept in %s", folder);
+      ProgressLog.line("the logs are kept in %s", directory);
     } else {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
     }
     return results;
   }

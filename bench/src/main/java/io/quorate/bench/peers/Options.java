@@ -1,21 +1,22 @@
 package io.quorate.bench.peers;
 
+import io.quorate.bench.turns.AlternatingRunner;
 import io.quorate.bench.turns.Arguments;
 import io.quorate.bench.turns.Compilers;
 import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Turns;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code bench/peers} is asked for.
+ * The command-line options of {@code bench/peers}.
  *
- * @param modes in which the stores replicate, one after the other
- * @param warmUp seconds of load before the first puts of a store, and before its first gets
- * @param compilers of Quorate's nodes
- * @param json a file for all rounds
+ * @param modes the replication modes to benchmark, in order
+ * @param warmUp the seconds of warm-up load before a store's first put row and before its first get
+ *     row
+ * @param compilers the JIT compilers that the Quorate nodes use
+ * @param json the output file for the results of all rounds, or null for none
  */
 record Options(
     List<ReplicationMode> modes,
@@ -29,7 +30,7 @@ record Options(
   private static final List<String> PEERS =
       List.of("etcd", "zookeeper", "redis", "postgresql", "rheakv");
 
-  /** Throws {@link IllegalArgumentException} when they make no sense. */
+  /** Parses the arguments. Throws {@link IllegalArgumentException} if they are invalid. */
   static Options parse(List<String> arguments) {
     var modes = List.of(ReplicationMode.CONSENSUS);
     var peers = PEERS;
@@ -43,7 +44,7 @@ record Options(
       var name = arguments.get(i);
       var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
       switch (name) {
-        case "--modes" -> modes = Arguments.words(value).stream().map(Options::mode).toList();
+        case "--modes" -> modes = Arguments.list(value).stream().map(Options::mode).toList();
         case "--peers" -> peers = peers(value);
         case "--rows" -> rows = Arguments.rows(value);
         case "--rounds" -> rounds = Arguments.rounds(value);
@@ -57,26 +58,26 @@ record Options(
     return new Options(modes, peers, rows, rounds, seconds, warmUp, compilers, json);
   }
 
-  /** Ends the process with exit code 2, and says why, when they make no sense. */
+  /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */
   static Options orExit(String[] arguments) {
     return Arguments.orExit("bench/peers", () -> parse(List.of(arguments)));
   }
 
-  Turns.Lengths lengths() {
-    return new Turns.Lengths(rounds, seconds, warmUp);
+  AlternatingRunner.Durations durations() {
+    return new AlternatingRunner.Durations(rounds, seconds, warmUp);
   }
 
-  private static ReplicationMode mode(String word) {
+  private static ReplicationMode mode(String name) {
     var modes = List.of(ReplicationMode.values());
     return modes.stream()
-        .filter(mode -> mode.configName().equals(word))
+        .filter(mode -> mode.configName().equals(name))
         .findFirst()
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "there is no mode \"%s\"; there are %s"
+                    "unknown mode \"%s\"; expected one of %s"
                         .formatted(
-                            word,
+                            name,
                             String.join(
                                 ",", modes.stream().map(ReplicationMode::configName).toList()))));
   }
@@ -87,18 +88,18 @@ record Options(
       case "both" -> Compilers.BOTH;
       default ->
           throw new IllegalArgumentException(
-              "--compilers is first or both; found \"%s\"".formatted(value));
+              "--compilers must be first or both; got \"%s\"".formatted(value));
     };
   }
 
   private static List<String> peers(String value) {
-    var words = Arguments.words(value);
-    for (var word : words) {
-      if (!PEERS.contains(word)) {
+    var names = Arguments.list(value);
+    for (var name : names) {
+      if (!PEERS.contains(name)) {
         throw new IllegalArgumentException(
-            "there is no peer \"%s\"; there are %s".formatted(word, String.join(",", PEERS)));
+            "unknown peer \"%s\"; expected one of %s".formatted(name, String.join(",", PEERS)));
       }
     }
-    return words;
+    return names;
   }
 }

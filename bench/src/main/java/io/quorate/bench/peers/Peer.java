@@ -1,29 +1,37 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.Callers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Load;
+import io.quorate.bench.turns.LoadDriver;
 import io.quorate.bench.turns.Row;
 import io.quorate.bench.turns.Store;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.util.Optional;
 
-/** A store that is compared with others; one of {@code bench/stores} is found as a service. */
+/**
+ * A store that takes part in {@code bench/peers}. Implementations in {@code bench/stores} are
+ * loaded with {@link java.util.ServiceLoader}.
+ */
 public interface Peer extends Store {
-  /** Chooses how the store replicates once it is started; false when it has nothing like that. */
+  /**
+   * Selects the replication mode before the store starts. Returns false if the store has no
+   * equivalent mode.
+   */
   default boolean replicate(ReplicationMode mode) {
     return mode == ReplicationMode.CONSENSUS;
   }
 
-  /** How the store does what the row asks for; empty when it has nothing like it. */
+  /**
+   * Describes how the store performs the row's operation, or returns empty if it has no equivalent.
+   */
   Optional<String> meaning(Row row);
 
-  /** The clients for a row. */
+  /** Opens the clients for a row. */
   Clients clients(Row row) throws IOException, InterruptedException;
 
   @Override
-  default Callers callers(Row row) throws IOException, InterruptedException {
+  default LoadDriver loadDriver(Row row) throws IOException, InterruptedException {
     return new Load(clients(row), row);
   }
 }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Quorate: nodes as {@code quorate up} starts them but for the compilers, clients as {@code quorate
- * bench} has them.
+ * Runs Quorate for the comparison. Nodes start as with {@code quorate up}, except for the choice of
+ * JIT compilers, and clients are configured as in {@code quorate bench}.
  */
 final class QuoratePeer implements Peer {
   private final Compilers compilers;
@@ -38,22 +38,22 @@ final class QuoratePeer implements Peer {
   }
 
   @Override
-  public void start(Path folder) {
+  public void start(Path directory) {
     var builder =
         Cluster.named("quorate")
             .preset("lan")
-            // The lab saves both; here all is as shipped.
+            // Test clusters override these two settings; restore the production defaults.
             .set("election.warm_up", "true")
             .set("disk.ballast_bytes", "64MiB")
             .jvm(compilers.flags())
-            .in(folder);
+            .in(directory);
     if (mode != ReplicationMode.CONSENSUS) builder.primary(mode.configName());
     cluster = builder.start();
   }
 
   private Cluster running() {
     var started = cluster;
-    if (started == null) throw new IllegalStateException("it was not started");
+    if (started == null) throw new IllegalStateException("the cluster has not been started");
     return started;
   }
 
@@ -62,7 +62,7 @@ final class QuoratePeer implements Peer {
     return running().status(running().node(1)).version();
   }
 
-  /** The highest that a node knows; 0 when none answers. */
+  /** Returns the highest term that any node reports, or 0 if no node responds. */
   long term() {
     return running().status().values().stream().mapToLong(NodeStatus::term).max().orElse(0);
   }
@@ -82,12 +82,13 @@ final class QuoratePeer implements Peer {
   @Override
   public void requireAlive() {
     for (var node : running().nodes()) {
-      if (!node.isRunning()) throw new AssertionError(ended(node));
+      if (!node.isRunning()) throw new AssertionError(exitMessage(node));
     }
   }
 
-  private static String ended(ClusterNode node) {
-    return "%s of quorate has ended; the end of its log:\n%s".formatted(node, node.log().tail(20));
+  private static String exitMessage(ClusterNode node) {
+    return "%s of quorate has exited; last lines of its log:\n%s"
+        .formatted(node, node.log().tail(20));
   }
 
   @Override

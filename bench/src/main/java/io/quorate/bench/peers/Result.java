@@ -5,20 +5,20 @@ import io.quorate.bench.turns.Row;
 import io.quorate.server.config.ReplicationMode;
 import java.util.List;
 
-/** What became of a row with one peer. */
+/** The result of comparing Quorate with one other store on one row. */
 sealed interface Result {
   String peer();
 
-  /** In which both replicated. */
+  /** Returns the replication mode that both stores used. */
   ReplicationMode mode();
 
   Row row();
 
   /**
-   * It was measured.
+   * A row that was measured on both stores.
    *
-   * @param meaning how the peer does what the row asks for
-   * @param elections by how much Quorate's term rose meanwhile, warm-up included
+   * @param meaning a description of how the other store performs the row's operation
+   * @param elections the increase in Quorate's term during the measurement, including the warm-up
    */
   record Compared(
       String peer,
@@ -26,18 +26,18 @@ sealed interface Result {
       Row row,
       String meaning,
       List<Round> quorate,
-      List<Round> theirs,
+      List<Round> peerRounds,
       long elections)
       implements Result {
     public Compared {
       quorate = List.copyOf(quorate);
-      theirs = List.copyOf(theirs);
+      peerRounds = List.copyOf(peerRounds);
     }
   }
 
-  /** The peer has nothing like it. */
+  /** A row or mode for which the other store has no equivalent. */
   record NotOffered(String peer, ReplicationMode mode, Row row) implements Result {}
 
-  /** The peer could not be had, or one of the two gave up. */
-  record Failed(String peer, ReplicationMode mode, Row row, String why) implements Result {}
+  /** A row that was not measured because the other store was unavailable or either store failed. */
+  record Failed(String peer, ReplicationMode mode, Row row, String reason) implements Result {}
 }

@@ -7,7 +7,7 @@ import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.Spread;
 import io.quorate.json.Json;
 
-/** A result for scripts, with all rounds. Times are microseconds. */
+/** Formats a result as JSON, including every round. Times are in microseconds. */
 final class ResultJson {
   private ResultJson() {}
 
@@ -25,14 +25,14 @@ final class ResultJson {
               .add("ratio", ratio(it))
               .add("elections", it.elections())
               .add("quorate_rounds", it.quorate().stream().map(Round::json).toList())
-              .add("peer_rounds", it.theirs().stream().map(Round::json).toList());
+              .add("peer_rounds", it.peerRounds().stream().map(Round::json).toList());
       case NotOffered it -> fields.add("outcome", "not_offered");
-      case Failed it -> fields.add("outcome", "failed").add("why", it.why());
+      case Failed it -> fields.add("outcome", "failed").add("why", it.reason());
     };
   }
 
   private static double ratio(Compared it) {
     return Spread.of(it.quorate(), Round::opsPerSecond).median()
-        / Spread.of(it.theirs(), Round::opsPerSecond).median();
+        / Spread.of(it.peerRounds(), Round::opsPerSecond).median();
   }
 }

@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** The results for people: a table of ratios, and below it what must be known to read it. */
+/** Formats the results as a text table of ratios, followed by a legend and notes. */
 final class ResultText {
   private static final String LEGEND =
       """
 
-      Rates: operations a second, median [lowest to highest] of the rounds. Ratio: of the medians;
-      above 1 Quorate did more. All else: medians, Quorate / peer. CPU: processor time of an
-      operation, all three nodes + the generator.
+      Rates are operations per second, as the median [lowest to highest] of the rounds. RATIO divides
+      the medians; above 1, Quorate is faster. The other columns are medians for Quorate / the peer.
+      CPU is the CPU time per operation of all three nodes + the load generator.
       """;
 
   private ResultText() {}
@@ -35,7 +35,7 @@ final class ResultText {
     var text = new StringBuilder(table(results).toString()).append(LEGEND);
     latencies(results, text);
     meanings(results, text);
-    text.append(surroundings(results));
+    text.append(backgroundLoad(results));
     elections(results, text);
     errors(results, text);
     failures(results, text);
@@ -56,22 +56,22 @@ final class ResultText {
     return table;
   }
 
-  private static void row(Table table, Result result, String why) {
+  private static void row(Table table, Result result, String reason) {
     table.row(
-        result.row(), result.mode().configName(), result.peer(), "-", why, "-", "-", "-", "-");
+        result.row(), result.mode().configName(), result.peer(), "-", reason, "-", "-", "-", "-");
   }
 
   private static void row(Table table, Compared it) {
-    var our = Spread.of(it.quorate(), Round::opsPerSecond);
-    var their = Spread.of(it.theirs(), Round::opsPerSecond);
+    var quorateValue = Spread.of(it.quorate(), Round::opsPerSecond);
+    var peerValue = Spread.of(it.peerRounds(), Round::opsPerSecond);
     table.row(
         it.row(),
         it.mode().configName(),
         it.peer(),
         RoundsText.rate(it.quorate()),
-        RoundsText.rate(it.theirs()),
-        "%.2fx".formatted(our.median() / their.median()),
-        cpu(it.quorate()) + " / " + cpu(it.theirs()),
+        RoundsText.rate(it.peerRounds()),
+        "%.2fx".formatted(quorateValue.median() / peerValue.median()),
+        cpu(it.quorate()) + " / " + cpu(it.peerRounds()),
         millis(it, Round::p50),
         millis(it, Round::p99));
   }
@@ -84,14 +84,19 @@ final class ResultText {
   }
 
   private static String millis(Compared it, ToDoubleFunction<Round> micros) {
-    return RoundsText.millis(it.quorate(), micros) + " / " + RoundsText.millis(it.theirs(), micros);
+    return RoundsText.millis(it.quorate(), micros)
+        + " / "
+        + RoundsText.millis(it.peerRounds(), micros);
   }
 
   private static Stream<Compared> compared(List<Result> results) {
     return results.stream().filter(Compared.class::isInstance).map(Compared.class::cast);
   }
 
-  /** What waiting for more members costs Quorate, beside the first mode of a row. */
+  /**
+   * Appends Quorate's median latency in each replication mode, relative to the row's first mode.
+   * This shows the cost of waiting for more members.
+   */
   private static void latencies(List<Result> results, StringBuilder text) {
     var rows =
         compared(results)
@@ -107,7 +112,7 @@ final class ResultText {
         (row, modes) -> {
           if (modes.size() < 2) return;
           var first = modes.firstEntry();
-          var least = Spread.of(first.getValue(), Round::p50).median();
+          var baseline = Spread.of(first.getValue(), Round::p50).median();
           var medians = new StringJoiner(", ");
           modes.forEach(
               (mode, rounds) ->
@@ -116,7 +121,7 @@ final class ResultText {
                           .formatted(
                               mode.configName(),
                               RoundsText.millis(rounds, Round::p50),
-                              Spread.of(rounds, Round::p50).median() / least)));
+                              Spread.of(rounds, Round::p50).median() / baseline)));
           text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
         });
   }
@@ -127,15 +132,15 @@ final class ResultText {
         .forEach(
             it ->
                 meanings
-                    .computeIfAbsent(it.peer() + ": " + it.meaning(), each -> new TreeSet<>())
+                    .computeIfAbsent(it.peer() + ": " + it.meaning(), key -> new TreeSet<>())
                     .add(it.row()));
     meanings.forEach((meaning, rows) -> text.append("%s %s\n".formatted(meaning, rows)));
   }
 
-  private static String surroundings(List<Result> results) {
-    return RoundsText.surroundings(
+  private static String backgroundLoad(List<Result> results) {
+    return RoundsText.backgroundLoad(
         compared(results)
-            .flatMap(it -> Stream.concat(it.quorate().stream(), it.theirs().stream()))
+            .flatMap(it -> Stream.concat(it.quorate().stream(), it.peerRounds().stream()))
             .toList());
   }
 
@@ -146,10 +151,10 @@ final class ResultText {
   private static void elections(List<Result> results, StringBuilder text) {
     if (compared(results).findAny().isEmpty()) return;
     var elections = compared(results).filter(it -> it.elections() > 0).toList();
-    if (elections.isEmpty()) text.append("Quorate had no election meanwhile.\n");
+    if (elections.isEmpty()) text.append("Quorate had no elections during the measurement.\n");
     for (var it : elections) {
       text.append(
-          "ELECTIONS OF QUORATE in %s with %s: %,d.\n"
+          "QUORATE ELECTIONS in %s with %s: %,d.\n"
               .formatted(it.row(), opponent(it), it.elections()));
     }
   }
@@ -158,21 +163,21 @@ final class ResultText {
     compared(results)
         .forEach(
             it -> {
-              var our = Round.errors(it.quorate());
-              var their = Round.errors(it.theirs());
-              if (our + their > 0) {
+              var quorateValue = Round.errors(it.quorate());
+              var peerValue = Round.errors(it.peerRounds());
+              if (quorateValue + peerValue > 0) {
                 text.append(
                     "Errors in %s with %s: Quorate %,d, the peer %,d.\n"
-                        .formatted(it.row(), opponent(it), our, their));
+                        .formatted(it.row(), opponent(it), quorateValue, peerValue));
               }
             });
   }
 
   private static void failures(List<Result> results, StringBuilder text) {
-    var whys = new TreeSet<String>();
+    var reasons = new TreeSet<String>();
     for (var result : results) {
-      if (result instanceof Failed it) whys.add("%s: %s".formatted(opponent(it), it.why()));
+      if (result instanceof Failed it) reasons.add("%s: %s".formatted(opponent(it), it.reason()));
     }
-    whys.forEach(why -> text.append("LEFT OUT: ").append(why).append('\n'));
+    reasons.forEach(reason -> text.append("SKIPPED: ").append(reason).append('\n'));
   }
 }

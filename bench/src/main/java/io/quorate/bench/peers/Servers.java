@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * Peer} extends this class to inherit its process handling. Not thread-safe.
  */
 public class Servers implements AutoCloseable {
-  private static final Duration START = Duration.ofSeconds(60);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final int TAIL = 20;
 
   private record Started(Process process, LogFile log) {
@@ -25,58 +25,68 @@ public class Servers implements AutoCloseable {
     }
   }
 
-  private final List<Started> all = new ArrayList<>();
+  private final List<Started> servers = new ArrayList<>();
 
-  /** Starts one in {@code folder}, where all that it prints goes to {@code server.log}. */
-  public void launch(List<String> command, Path folder) throws IOException {
-    var log = folder.resolve("server.log");
+  /**
+   * Starts a server process in {@code directory} and redirects its output to {@code server.log}
+   * there.
+   */
+  public void launch(List<String> command, Path directory) throws IOException {
+    var log = directory.resolve("server.log");
     var process =
         new ProcessBuilder(command)
-            .directory(folder.toFile())
+            .directory(directory.toFile())
             .redirectInput(new File("/dev/null"))
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    all.add(new Started(process, new LogFile(log)));
+    servers.add(new Started(process, new LogFile(log)));
   }
 
   /**
-   * Waits until {@code condition} holds; a failure of it counts as "not yet".
+   * Blocks until {@code condition} holds. An exception from the condition means that it does not
+   * hold yet.
    *
-   * @throws AssertionError when it does not within a minute, or one of the processes has ended
+   * @throws AssertionError if the condition does not hold within a minute, or if a server process
+   *     exits
    */
-  public void await(String what, Callable<Boolean> condition) {
+  public void await(String description, Callable<Boolean> condition) {
     Await.until(
-        what,
-        START,
+        description,
+        START_TIMEOUT,
         () -> {
           requireAlive();
           return condition.call();
         },
-        () -> all.stream().map(Started::lastLines).collect(Collectors.joining("\n")));
+        () -> servers.stream().map(Started::lastLines).collect(Collectors.joining("\n")));
   }
 
-  /** As {@link Peer#requireAlive}. */
+  /**
+   * Throws {@link AssertionError} with the last lines of its log if a server process has exited.
+   */
   public void requireAlive() {
-    for (var each : all) {
-      if (!each.process().isAlive()) {
+    for (var server : servers) {
+      if (!server.process().isAlive()) {
         throw new AssertionError(
-            "a node exited with %d; the end of %s"
-                .formatted(each.process().exitValue(), each.lastLines()));
+            "a node exited with %d; last lines of %s"
+                .formatted(server.process().exitValue(), server.lastLines()));
       }
     }
   }
 
   public List<ProcessHandle> processes() {
-    return all.stream().map(each -> each.process().toHandle()).toList();
+    return servers.stream().map(server -> server.process().toHandle()).toList();
   }
 
-  /** At once, with what they have started: their data is not needed any more. */
+  /**
+   * Kills the servers and their child processes immediately. A clean shutdown is unnecessary
+   * because the data is discarded.
+   */
   @Override
   public void close() {
-    for (var each : all) {
-      var children = each.process().descendants().toList();
-      each.process().destroyForcibly().onExit().join();
+    for (var server : servers) {
+      var children = server.process().descendants().toList();
+      server.process().destroyForcibly().onExit().join();
       children.forEach(ProcessHandle::destroyForcibly);
       children.forEach(child -> child.onExit().join());
     }

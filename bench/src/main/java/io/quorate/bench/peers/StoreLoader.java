@@ -11,14 +11,17 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * The classes of a store and of its libraries, which differ from ours in version: it looks into
- * their jars first, and to our class path only for what they lack.
+ * A child-first class loader for one store's adapter and libraries, whose versions may differ from
+ * Quorate's. It delegates to the parent only for classes that the store's jars lack.
  */
 final class StoreLoader extends URLClassLoader {
-  /** Ours, or what a store logs would be lost. */
+  /** SLF4J is always loaded from the parent; otherwise the store's log output would be lost. */
   private static final String LOGGING = "org.slf4j.";
 
-  /** Libraries that find it set up logging of their own, into the user's home. */
+  /**
+   * Logback is hidden, because some libraries that detect it start logging to the user's home
+   * directory.
+   */
   private static final String LOGGING_BACKEND = "ch.qos.logback.";
 
   private final List<Path> jars;
@@ -35,22 +38,23 @@ final class StoreLoader extends URLClassLoader {
   }
 
   /**
-   * The store of that name, which the script has built.
+   * Loads the adapter of the named store, which {@code bench/peers} must have built.
    *
-   * @throws IOException when it has not
+   * @throws IOException if the adapter has not been built
    */
   static Peer load(String name) throws IOException {
     var target = Path.of("stores", name, "target").toAbsolutePath();
     var jars = new ArrayList<Path>();
-    for (var folder : List.of(target, target.resolve("lib"))) {
-      if (!Files.isDirectory(folder)) continue;
-      try (var found = Files.newDirectoryStream(folder, "*.jar")) {
+    for (var directory : List.of(target, target.resolve("lib"))) {
+      if (!Files.isDirectory(directory)) continue;
+      try (var found = Files.newDirectoryStream(directory, "*.jar")) {
         found.forEach(jars::add);
       }
     }
     return ServiceLoader.load(Peer.class, new StoreLoader(jars))
         .findFirst()
-        .orElseThrow(() -> new IOException("it was not built: there is no jar of it in " + target));
+        .orElseThrow(
+            () -> new IOException("the adapter has not been built; found no jar in " + target));
   }
 
   List<Path> jars() {

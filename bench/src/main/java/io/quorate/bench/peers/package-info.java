@@ -1,11 +1,11 @@
 /**
- * Quorate beside other stores: {@code bench/peers}.
+ * Implements {@code bench/peers}, which compares the performance of Quorate with other stores.
  *
- * <p>A {@link io.quorate.bench.peers.Peer} is a {@link io.quorate.bench.turns.Store} that says how
- * it does what a row asks for. Quorate is one, {@code QuoratePeer}; the others live in {@code
- * bench/stores}, outside the default build, each with the libraries of its store, and {@code
- * StoreLoader} keeps these apart from ours. {@code Pairs} has Quorate and each peer measured in
- * turns.
+ * <p>A {@link io.quorate.bench.peers.Peer} is a {@link io.quorate.bench.turns.Store} that also
+ * describes how it performs each row's operation. {@code QuoratePeer} is the implementation for
+ * Quorate. The other implementations are in {@code bench/stores}, outside the default build, and
+ * {@code StoreLoader} isolates their libraries from Quorate's. {@code PeerComparison} measures
+ * Quorate and each other store alternately.
  */
 @NullMarked
 package io.quorate.bench.peers;

@@ -16,19 +16,21 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** One server of ArcadeDB, by HTTP, as its documentation has it. */
-final class ArcadeVectors implements Vectors {
-  private static final int TOGETHER = 5_000;
+/** Runs a single ArcadeDB server and uses its HTTP API as the ArcadeDB documentation recommends. */
+final class ArcadeVectors implements VectorStore {
+  private static final int BATCH_SIZE = 5_000;
   private static final List<Integer> CANDIDATES = List.of(20, 40, 60, 80, 120, 160, 240, 320);
 
-  /** By so much its recall may be lower, and count as equal. */
-  private static final double NEARLY = 0.003;
+  /**
+   * The amount by which ArcadeDB's recall may fall short of the target and still count as equal.
+   */
+  private static final double RECALL_TOLERANCE = 0.003;
 
   private static final int PORT = 17_480;
   private static final String PASSWORD = "only-for-this-run";
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** A connection for each caller. */
+  /** The HTTP client. HTTP/1.1 gives each concurrent caller its own connection. */
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -40,10 +42,10 @@ final class ArcadeVectors implements Vectors {
           + Base64.getEncoder()
               .encodeToString(("root:" + PASSWORD).getBytes(StandardCharsets.UTF_8));
 
-  ArcadeVectors(Path folder, int dimension) throws Exception {
+  ArcadeVectors(Path directory, int dimension) throws Exception {
     this.dimension = dimension;
-    Files.createDirectories(folder);
-    var quiet = Files.writeString(folder.resolve("logging.properties"), ".level=WARNING\n");
+    Files.createDirectories(directory);
+    var quiet = Files.writeString(directory.resolve("logging.properties"), ".level=WARNING\n");
     servers.launch(
         List.of(
             ProcessHandle.current().info().command().orElseThrow(),
@@ -52,17 +54,17 @@ final class ArcadeVectors implements Vectors {
             "jdk.incubator.vector",
             "--enable-native-access=ALL-UNNAMED",
             "-Djava.util.logging.config.file=" + quiet,
-            "-Darcadedb.server.rootPath=" + folder,
+            "-Darcadedb.server.rootPath=" + directory,
             "-Darcadedb.server.rootPassword=" + PASSWORD,
             "-Darcadedb.server.mode=production",
-            "-Darcadedb.network.socketTimeout=3600000", // ms; the call that makes an index is long
+            "-Darcadedb.network.socketTimeout=3600000", // ms; index creation is slow
             "-Darcadedb.vectorIndex.graphBuildCacheSize=1000000",
             "-Darcadedb.server.httpIncomingHost=127.0.0.1",
             "-Darcadedb.server.httpIncomingPort=" + PORT,
             "-cp",
             Path.of("stores/arcadedb/target/lib").toAbsolutePath() + "/*",
             "com.arcadedb.server.ArcadeDBServer"),
-        folder);
+        directory);
     servers.await(
         "ArcadeDB is ready", () -> send("GET", "ready", "", "text/plain").statusCode() == 204);
     authorization =
@@ -91,11 +93,11 @@ final class ArcadeVectors implements Vectors {
 
   private String call(String path, String body, String type)
       throws IOException, InterruptedException {
-    var answer = send("POST", path, body, type);
-    if (answer.statusCode() != 200) {
-      throw new IOException(path + ": " + answer.statusCode() + " " + answer.body());
+    var response = send("POST", path, body, type);
+    if (response.statusCode() != 200) {
+      throw new IOException(path + ": " + response.statusCode() + " " + response.body());
     }
-    return answer.body();
+    return response.body();
   }
 
   private JsonNode command(String sql, Map<String, ?> values)
@@ -124,9 +126,9 @@ final class ArcadeVectors implements Vectors {
 
   @Override
   public void load(List<float[]> vectors) throws Exception {
-    for (var from = 0; from < vectors.size(); from += TOGETHER) {
+    for (var from = 0; from < vectors.size(); from += BATCH_SIZE) {
       var lines = new StringBuilder();
-      for (var i = from; i < Math.min(vectors.size(), from + TOGETHER); i++) {
+      for (var i = from; i < Math.min(vectors.size(), from + BATCH_SIZE); i++) {
         lines
             .append(
                 JSON.writeValueAsString(
@@ -135,30 +137,31 @@ final class ArcadeVectors implements Vectors {
       }
       call("batch/b", lines.toString(), "application/x-ndjson");
     }
-    index("Loaded"); // with the index made first, the first search would wait for the whole graph
+    index("Loaded"); // created last, or the first search would wait for the whole graph
   }
 
   /**
-   * From now on it searches with the fewest candidates by which it nearly has that recall, or
-   * beyond which it hardly finds more.
+   * Selects the smallest number of search candidates that nearly reaches the target recall, or
+   * beyond which recall hardly improves.
    */
-  void matchRecall(Corpus corpus, double wanted) throws Exception {
+  void matchRecall(Corpus corpus, double targetRecall) throws Exception {
     var reached = 0.0;
-    var enough = 0;
-    for (var each : CANDIDATES) {
-      candidates = each;
+    var selected = 0;
+    for (var count : CANDIDATES) {
+      candidates = count;
       var recall = corpus.recall(this::nearest);
-      if (recall < reached + NEARLY / 2) {
+      if (recall < reached + RECALL_TOLERANCE / 2) {
         break;
       }
       reached = recall;
-      enough = each;
-      if (recall >= wanted - NEARLY) {
+      selected = count;
+      if (recall >= targetRecall - RECALL_TOLERANCE) {
         break;
       }
     }
-    candidates = enough;
-    System.out.printf("arcadedb   recall@%d %.3f with %d candidates%n", Corpus.K, reached, enough);
+    candidates = selected;
+    System.out.printf(
+        "arcadedb   recall@%d %.3f with %d candidates%n", Corpus.K, reached, selected);
   }
 
   @Override
@@ -176,14 +179,14 @@ final class ArcadeVectors implements Vectors {
     var numbers = new ArrayList<Integer>();
     JSON.readTree(call("query/b", body, JSON_TYPE))
         .path("result")
-        .forEach(each -> numbers.add(each.path("id").asInt()));
+        .forEach(row -> numbers.add(row.path("id").asInt()));
     return numbers;
   }
 
   @Override
   public void insert(int number, float[] vector) throws Exception {
     var isDone = false;
-    while (!isDone) { // it refuses one of two that come together, and wants it again
+    while (!isDone) { // ArcadeDB rejects one of two concurrent inserts; retry it
       try {
         command("INSERT INTO Inserted SET id = :id, v = :v", Map.of("id", number, "v", vector));
         isDone = true;

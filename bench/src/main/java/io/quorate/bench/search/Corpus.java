@@ -12,50 +12,59 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.apache.lucene.util.VectorUtil;
 
-/** Vectors of length 1 to be stored, numbered from 0, and others that are searched for. */
+/**
+ * A benchmark data set of unit vectors: the vectors to store, numbered from 0, and separate query
+ * vectors.
+ */
 final class Corpus {
-  /** Hits of each search. */
+  /** The number of results per search. */
   static final int K = 10;
 
   private static final long SEED = 1;
-  private static final int QUESTIONS = 1_000;
+  private static final int QUERIES = 1_000;
 
-  /** Finds the numbers of the {@link #K} nearest. */
+  /** A search function that returns the numbers of the {@link #K} nearest vectors. */
   interface Finder {
-    List<Integer> nearest(float[] question) throws Exception;
+    List<Integer> nearest(float[] query) throws Exception;
   }
 
   final List<float[]> vectors;
-  final List<float[]> questions;
+  final List<float[]> queries;
 
-  /** Of each question: the score of the farthest of its nearest. Equally near ones are as good. */
-  final float[] least = new float[QUESTIONS];
+  /**
+   * For each query, the score of its K-th nearest neighbor. Any vector with at least this score is
+   * a correct result.
+   */
+  final float[] minScores = new float[QUERIES];
 
   private Corpus(List<float[]> all) {
-    this.vectors = all.subList(0, all.size() - QUESTIONS);
-    this.questions = all.subList(vectors.size(), all.size());
-    var best = Stream.generate(PriorityQueue<Float>::new).limit(QUESTIONS).toList();
-    for (var vector : vectors) { // the questions stay in the processor's cache
-      for (var i = 0; i < QUESTIONS; i++) {
-        var score = VectorUtil.dotProduct(vector, questions.get(i));
+    this.vectors = all.subList(0, all.size() - QUERIES);
+    this.queries = all.subList(vectors.size(), all.size());
+    var best = Stream.generate(PriorityQueue<Float>::new).limit(QUERIES).toList();
+    for (var vector : vectors) { // this loop order keeps the queries in the CPU cache
+      for (var i = 0; i < QUERIES; i++) {
+        var score = VectorUtil.dotProduct(vector, queries.get(i));
         var scores = best.get(i);
-        if (scores.size() < K || score > least[i]) {
+        if (scores.size() < K || score > minScores[i]) {
           scores.add(score);
           if (scores.size() > K) {
             scores.remove();
           }
-          least[i] = scores.element();
+          minScores[i] = scores.element();
         }
       }
     }
   }
 
-  /** See {@link Mixture}. */
+  /** Generates a synthetic corpus of clustered vectors. */
   static Corpus mixture(int documents, int dimension) {
-    return new Corpus(new Mixture(SEED, dimension).next(documents + QUESTIONS));
+    return new Corpus(new GaussianMixture(SEED, dimension).next(documents + QUERIES));
   }
 
-  /** Lines of JSON with a {@code vector} each. Some are not stored, but searched for. */
+  /**
+   * Reads a JSON Lines file in which each line has a {@code vector} field. Some vectors are held
+   * out as queries.
+   */
   static Corpus read(Path file) throws IOException {
     var json = new ObjectMapper();
     var all = new ArrayList<float[]>();
@@ -63,10 +72,10 @@ final class Corpus {
       var vector = json.treeToValue(json.readTree(line).required("vector"), float[].class);
       all.add(VectorUtil.l2normalize(vector));
     }
-    if (all.size() < QUESTIONS + Options.LEAST_DOCUMENTS) {
+    if (all.size() < QUERIES + Options.MIN_DOCUMENTS) {
       throw new IllegalArgumentException(
-          "%s has %,d vectors, and %,d are needed"
-              .formatted(file, all.size(), QUESTIONS + Options.LEAST_DOCUMENTS));
+          "%s has %,d vectors, but at least %,d are required"
+              .formatted(file, all.size(), QUERIES + Options.MIN_DOCUMENTS));
     }
     Collections.shuffle(all, new Random(SEED));
     return new Corpus(all);
@@ -76,27 +85,29 @@ final class Corpus {
     return vectors.getFirst().length;
   }
 
-  /** The share of the nearest that are found, 0 to 1. */
+  /** Returns the fraction of true nearest neighbors that the search function finds, from 0 to 1. */
   double recall(Finder finder) throws Exception {
     var found = 0L;
-    for (var i = 0; i < QUESTIONS; i++) {
-      found += hits(i, finder.nearest(questions.get(i)));
+    for (var i = 0; i < QUERIES; i++) {
+      found += hits(i, finder.nearest(queries.get(i)));
     }
-    return found / (double) (K * QUESTIONS);
+    return found / (double) (K * QUERIES);
   }
 
-  /** How many of these are among the nearest of a question. */
-  long hits(int question, List<Integer> numbers) {
-    var wanted = questions.get(question);
+  /** Returns how many of the given vectors are true nearest neighbors of a query. */
+  long hits(int query, List<Integer> numbers) {
+    var queryVector = queries.get(query);
     return numbers.stream()
         .distinct()
         .limit(K)
-        .filter(each -> VectorUtil.dotProduct(vectors.get(each), wanted) >= least[question] - 1e-6)
+        .filter(
+            number ->
+                VectorUtil.dotProduct(vectors.get(number), queryVector) >= minScores[query] - 1e-6)
         .count();
   }
 
-  /** Near one of the stored ones, and equal to no other. */
-  float[] another(int number) {
+  /** Returns a new, unique vector that is close to one of the stored vectors. */
+  float[] perturbed(int number) {
     var vector = vectors.get(number % vectors.size()).clone();
     var random = new Random(number);
     for (var i = 0; i < 8; i++) {

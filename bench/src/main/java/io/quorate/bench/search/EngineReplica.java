@@ -6,7 +6,10 @@ import io.quorate.engine.View;
 import io.quorate.server.storage.state.StateAccess;
 import java.util.concurrent.CompletableFuture;
 
-/** An engine that has applied all that it will ever be asked for. */
+/**
+ * Exposes an engine that receives no further writes as a {@link StateAccess}. Waiting for an index
+ * therefore never blocks.
+ */
 public record EngineReplica(Engine engine) implements StateAccess {
   @Override
   public View view() {

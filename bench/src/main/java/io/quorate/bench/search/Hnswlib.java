@@ -8,28 +8,30 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The same searches by hnswlib, in a program of C++ that {@code bench/search} has compiled. */
+/**
+ * Runs the same searches with hnswlib, using the C++ program that {@code bench/search} compiles.
+ */
 final class Hnswlib {
   private static final Path PROGRAM = Path.of("target/hnswlib");
 
   private Hnswlib() {}
 
-  /** Prints its recall and time for each number of candidates. */
+  /** Prints hnswlib's recall and search time for each number of candidates. */
   static void measure(Corpus corpus) throws IOException, InterruptedException {
     var process =
         new ProcessBuilder(
                 PROGRAM.toString(),
                 "" + corpus.dimension(),
                 "" + corpus.vectors.size(),
-                "" + corpus.questions.size(),
+                "" + corpus.queries.size(),
                 "" + Corpus.K)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try (var input = process.getOutputStream()) {
       var bytes =
           ByteBuffer.allocate(Float.BYTES * corpus.dimension()).order(ByteOrder.nativeOrder());
-      for (var some : List.of(corpus.vectors, corpus.questions)) {
-        for (var vector : some) {
+      for (var vectors : List.of(corpus.vectors, corpus.queries)) {
+        for (var vector : vectors) {
           bytes.asFloatBuffer().put(vector);
           input.write(bytes.array());
         }
@@ -39,20 +41,23 @@ final class Hnswlib {
       output.lines().forEach(line -> print(corpus, line));
     }
     if (process.waitFor() != 0) {
-      throw new IOException(PROGRAM + " has ended with " + process.exitValue());
+      throw new IOException(PROGRAM + " exited with status " + process.exitValue());
     }
   }
 
-  /** Candidates, microseconds of a search, and the hits of all questions. */
+  /**
+   * Prints one output line of the program, which holds the number of candidates, the microseconds
+   * per search, and the hits of all queries.
+   */
   private static void print(Corpus corpus, String line) {
     var numbers = Arrays.stream(line.split(" ")).map(Integer::valueOf).toList();
     var hits = numbers.subList(2, numbers.size());
     var found =
-        IntStream.range(0, corpus.questions.size())
+        IntStream.range(0, corpus.queries.size())
             .mapToLong(i -> corpus.hits(i, hits.subList(i * Corpus.K, (i + 1) * Corpus.K)))
             .sum();
     System.out.printf(
-        "hnswlib    %d us of a processor each search, recall@%d %.3f with %d candidates%n",
+        "hnswlib    %d us of CPU time per search, recall@%d %.3f with %d candidates%n",
         numbers.get(1), Corpus.K, found / (double) hits.size(), numbers.get(0));
   }
 }

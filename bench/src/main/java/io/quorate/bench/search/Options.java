@@ -7,17 +7,20 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code bench/search} is told. */
+/** The command-line options of {@code bench/search}. */
 final class Options {
-  /** With fewer there would be no index. */
-  static final int LEAST_DOCUMENTS = 2_000;
+  /** The minimum corpus size. A smaller collection would not get a vector index. */
+  static final int MIN_DOCUMENTS = 2_000;
 
   private static final List<String> PARTS = List.of("engine", "stores");
 
   int documents = 20_000;
   int dimension = 128;
 
-  /** Instead of both. */
+  /**
+   * A file of vectors to use instead of a generated corpus. It overrides the document count and the
+   * dimension.
+   */
   @Nullable Path from;
 
   List<String> parts = PARTS;
@@ -25,24 +28,27 @@ final class Options {
   Duration round = Duration.ofSeconds(5);
   Duration warmUp = Duration.ofSeconds(60);
 
-  /** Throws IllegalArgumentException, whose message is for whoever typed them. */
+  /**
+   * Parses the arguments. Throws {@link IllegalArgumentException} with a message for the user if
+   * they are invalid.
+   */
   Options(List<String> arguments) {
     for (var i = 0; i < arguments.size(); i += 2) {
       var name = arguments.get(i);
       var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
       switch (name) {
-        case "--documents" -> documents = Arguments.number(name, value, LEAST_DOCUMENTS, 1_000_000);
+        case "--documents" -> documents = Arguments.number(name, value, MIN_DOCUMENTS, 1_000_000);
         case "--dimension" -> dimension = Arguments.number(name, value, 2, Limits.DIMENSION);
         case "--from" -> from = Arguments.file(name, value);
-        case "--parts" -> parts = Arguments.words(value);
+        case "--parts" -> parts = Arguments.list(value);
         case "--rounds" -> rounds = Arguments.rounds(value);
         case "--seconds" -> round = Duration.ofSeconds(Arguments.seconds(value));
         case "--warm-up" -> warmUp = Duration.ofSeconds(Arguments.warmUp(value));
-        default -> throw new IllegalArgumentException("there is no option " + name);
+        default -> throw new IllegalArgumentException("unknown option: " + name);
       }
     }
     if (!PARTS.containsAll(parts)) {
-      throw new IllegalArgumentException("--parts are of " + PARTS + "; found " + parts);
+      throw new IllegalArgumentException("--parts must be a subset of " + PARTS + "; got " + parts);
     }
   }
 }

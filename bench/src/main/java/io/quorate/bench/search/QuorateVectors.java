@@ -17,19 +17,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Three nodes as servers are started: with both compilers. */
-final class QuorateVectors implements Vectors {
-  private static final int TOGETHER = 250;
+/** Runs a three-node Quorate cluster with both JIT compilers enabled, as in production. */
+final class QuorateVectors implements VectorStore {
+  private static final int BATCH_SIZE = 250;
   private static final int HEAP_MIB = 512;
 
   private final Cluster cluster;
   private final DocumentCollection documents;
   private final DocumentCollection inserted;
 
-  QuorateVectors(Path folder, int dimension) {
+  QuorateVectors(Path directory, int dimension) {
     var flags = new ArrayList<>(Compilers.BOTH.flags());
     flags.addAll(List.of("-Xmx" + HEAP_MIB + "m", "--add-modules=jdk.incubator.vector"));
-    this.cluster = Cluster.named("quorate").preset("lan").jvm(flags).in(folder).start();
+    this.cluster = Cluster.named("quorate").preset("lan").jvm(flags).in(directory).start();
     this.documents = cluster.client().collection("documents");
     this.inserted = cluster.client().collection("inserted");
     var options = CollectionOptions.vectors(dimension, DistanceMetric.COSINE);
@@ -44,12 +44,12 @@ final class QuorateVectors implements Vectors {
 
   @Override
   public void load(List<float[]> vectors) {
-    for (var from = 0; from < vectors.size(); from += TOGETHER) {
-      var some = new ArrayList<Document>();
-      for (var i = from; i < Math.min(vectors.size(), from + TOGETHER); i++) {
-        some.add(Document.of(Integer.toString(i), vectors.get(i), Map.of()));
+    for (var from = 0; from < vectors.size(); from += BATCH_SIZE) {
+      var batch = new ArrayList<Document>();
+      for (var i = from; i < Math.min(vectors.size(), from + BATCH_SIZE); i++) {
+        batch.add(Document.of(Integer.toString(i), vectors.get(i), Map.of()));
       }
-      documents.withTimeout(Duration.ofMinutes(1)).insert(some);
+      documents.withTimeout(Duration.ofMinutes(1)).insert(batch);
     }
   }
 
@@ -69,47 +69,54 @@ final class QuorateVectors implements Vectors {
     var _ = cluster.client().kv().put(key, value);
   }
 
-  /** Of the node that has most. Files that are mapped do not count: the kernel takes them back. */
+  /**
+   * Prints the highest memory use of any node. Memory-mapped files are excluded, because the kernel
+   * can reclaim them.
+   */
   void printMemory() throws IOException {
-    var most = 0L;
+    var maxMib = 0L;
     for (var node : cluster.nodes()) {
       for (var line : Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"))) {
         if (line.startsWith("RssAnon:")) {
-          most = Math.max(most, Long.parseLong(line.replaceAll("\\D", "")) >> 10);
+          maxMib = Math.max(maxMib, Long.parseLong(line.replaceAll("\\D", "")) >> 10);
         }
       }
     }
-    System.out.printf("quorate    %,d MiB of memory a node, with a heap of %d%n", most, HEAP_MIB);
+    System.out.printf(
+        "quorate    %,d MiB of memory per node, with a heap of %d MiB%n", maxMib, HEAP_MIB);
   }
 
-  /** Whether the nodes go on with their indexes after a stop, and after {@code kill -9}. */
-  boolean keepsItsIndexes(Corpus corpus) throws Exception {
+  /**
+   * Returns whether the nodes reuse their indexes after a clean shutdown and after {@code kill -9}.
+   */
+  boolean reusesIndexes(Corpus corpus) throws Exception {
     inserted.drop();
-    var afterStop = keepsItsIndexes(corpus, "a stop", ClusterNode::terminate);
-    return keepsItsIndexes(corpus, "kill -9", ClusterNode::kill) && afterStop;
+    var afterStop = reusesIndexes(corpus, "a clean shutdown", ClusterNode::terminate);
+    return reusesIndexes(corpus, "kill -9", ClusterNode::kill) && afterStop;
   }
 
-  private boolean keepsItsIndexes(Corpus corpus, String after, Consumer<ClusterNode> end)
+  private boolean reusesIndexes(Corpus corpus, String after, Consumer<ClusterNode> stop)
       throws Exception {
-    cluster.nodes().forEach(end);
+    cluster.nodes().forEach(stop);
     var before = rebuilds();
     cluster.nodes().forEach(ClusterNode::start);
     cluster.awaitWritable(Duration.ofMinutes(5));
     var began = System.nanoTime();
-    var patient = documents.withTimeout(Duration.ofMinutes(1));
-    var first = patient.search(corpus.questions.getFirst(), Corpus.K);
+    var collection = documents.withTimeout(Duration.ofMinutes(1));
+    var first = collection.search(corpus.queries.getFirst(), Corpus.K);
     var firstMs = (System.nanoTime() - began) / 1_000_000;
     Await.until(
         "searches use an index",
         Duration.ofMinutes(30),
-        () -> !patient.search(corpus.questions.getFirst(), Corpus.K).exact(),
+        () -> !collection.search(corpus.queries.getFirst(), Corpus.K).exact(),
         () -> "" + documents.describe());
     var indexMs = (System.nanoTime() - began) / 1_000_000;
-    var isAnew = rebuilds() > before;
+    var rebuilt = rebuilds() > before;
     System.out.printf(
-        "quorate    after %s: %d hits %,d ms after the first key, by the index after %,d ms; %s%n",
-        after, first.hits().size(), firstMs, indexMs, isAnew ? "it was made anew" : "it was kept");
-    return first.hits().size() == Corpus.K && !isAnew && indexMs < Cluster.SOON.toMillis();
+        "quorate    after %s: %d hits %,d ms after the first write, indexed search after %,d ms;"
+            + " %s%n",
+        after, first.hits().size(), firstMs, indexMs, rebuilt ? "index rebuilt" : "index reused");
+    return first.hits().size() == Corpus.K && !rebuilt && indexMs < Cluster.TIMEOUT.toMillis();
   }
 
   private long rebuilds() throws IOException {

@@ -2,7 +2,7 @@ package io.quorate.bench.search;
 
 import io.quorate.bench.turns.Arguments;
 import io.quorate.bench.turns.Machine;
-import io.quorate.bench.turns.Say;
+import io.quorate.bench.turns.ProgressLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,30 +10,33 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Searches in the engine beside Lucene alone and hnswlib; then loads the same vectors into both
- * stores, and searches and inserts in turns.
+ * The vector search benchmark. It compares the engine with plain Lucene and hnswlib, then loads the
+ * same vectors into Quorate and ArcadeDB and measures their searches and inserts alternately.
  */
 public final class Search {
-  private static final double RECALL = 0.98;
+  private static final double TARGET_RECALL = 0.98;
 
-  /** What the product must reach, in searches and inserts per processor second of the servers. */
-  private static final double SEARCHES = 3;
+  /**
+   * The target ratio of Quorate's to ArcadeDB's searches per second of server CPU time. The next
+   * constant is the target for inserts.
+   */
+  private static final double TARGET_SEARCH_RATIO = 3;
 
-  private static final double INSERTS = 2;
+  private static final double TARGET_INSERT_RATIO = 2;
 
-  /** One call, with a number that no other has. */
-  private interface Use {
-    void of(Vectors store, int number) throws Exception;
+  /** One call to a store. Each call receives a unique number. */
+  private interface Operation {
+    void run(VectorStore store, int number) throws Exception;
   }
 
-  private final Path folder;
+  private final Path directory;
   private final Options options;
   private final Corpus corpus;
   private final AtomicInteger next = new AtomicInteger();
-  private boolean isReached = true;
+  private boolean targetsMet = true;
 
-  private Search(Path folder, Options options) throws Exception {
-    this.folder = folder;
+  private Search(Path directory, Options options) throws Exception {
+    this.directory = directory;
     this.options = options;
     this.corpus =
         options.from == null
@@ -41,97 +44,105 @@ public final class Search {
             : Corpus.read(options.from);
   }
 
-  /** The folder for data, then options. */
+  /**
+   * Runs the benchmark. The first argument is the data directory, and the remaining arguments are
+   * options.
+   */
   public static void main(String[] arguments) {
     var rest = List.of(arguments).subList(1, arguments.length);
     var options = Arguments.orExit("bench/search", () -> new Options(rest));
     try {
       System.exit(new Search(Path.of(arguments[0]).toAbsolutePath(), options).run() ? 0 : 1);
     } catch (Exception | AssertionError e) {
-      Say.line("it cannot be measured: %s", e);
+      ProgressLog.line("the benchmark failed: %s", e);
       System.exit(3);
     }
   }
 
   private boolean run() throws Exception {
-    System.out.println(Machine.of(folder));
+    System.out.println(Machine.of(directory));
     System.out.printf("%,d vectors of %d dimensions%n", corpus.vectors.size(), corpus.dimension());
     if (options.parts.contains("engine")) {
-      isReached &= new EngineAlone(folder.resolve("engine"), corpus).isReached();
+      targetsMet &= new EngineSearchBench(directory.resolve("engine"), corpus).run();
       Hnswlib.measure(corpus);
     }
     if (options.parts.contains("stores")) {
-      try (var quorate = new QuorateVectors(folder.resolve("quorate"), corpus.dimension())) {
-        var keys = new KeyWrites(quorate, options);
-        keys.alone();
-        Say.line("quorate: loading");
+      try (var quorate = new QuorateVectors(directory.resolve("quorate"), corpus.dimension())) {
+        var keys = new KeyWriteLatency(quorate, options);
+        keys.measureBaseline();
+        ProgressLog.line("quorate: loading");
         quorate.load(corpus.vectors);
-        isReached &= keys.areServedWhile("indexes are made", () -> Idle.await(quorate::cpuNanos));
-        try (var arcade = new ArcadeVectors(folder.resolve("arcadedb"), corpus.dimension())) {
+        targetsMet &=
+            keys.meetsTargetWhile("building indexes", () -> IdleDetector.await(quorate::cpuNanos));
+        try (var arcade = new ArcadeVectors(directory.resolve("arcadedb"), corpus.dimension())) {
           compare(quorate, arcade);
         }
-        isReached &= keys.areServedBeside(() -> insert(quorate, next.incrementAndGet()), corpus);
+        targetsMet &=
+            keys.meetsTargetDuringInserts(() -> insert(quorate, next.incrementAndGet()), corpus);
         quorate.printMemory();
-        isReached &= quorate.keepsItsIndexes(corpus);
+        targetsMet &= quorate.reusesIndexes(corpus);
       }
     }
-    return isReached;
+    return targetsMet;
   }
 
   private void compare(QuorateVectors quorate, ArcadeVectors arcade) throws Exception {
     var stores = List.of(quorate, arcade);
-    Say.line("arcadedb: loading");
+    ProgressLog.line("arcadedb: loading");
     arcade.load(corpus.vectors);
 
     var recall = corpus.recall(quorate::nearest);
-    System.out.printf("quorate    recall@%d %.3f, wanted %.2f%n", Corpus.K, recall, RECALL);
-    isReached &= recall >= RECALL;
+    System.out.printf("quorate    recall@%d %.3f, target %.2f%n", Corpus.K, recall, TARGET_RECALL);
+    targetsMet &= recall >= TARGET_RECALL;
     arcade.matchRecall(corpus, recall);
-    Idle.await(arcade::cpuNanos);
+    IdleDetector.await(arcade::cpuNanos);
 
-    // One kind after the other: what is inserted is indexed later, and not for a search.
-    var questions = corpus.questions;
+    // Measure searches first, so that background indexing of inserted vectors is not charged to
+    // them.
+    var queries = corpus.queries;
     compare(
         stores,
         "searches",
-        SEARCHES,
-        (store, n) -> store.nearest(questions.get(n % questions.size())));
-    compare(stores, "inserts", INSERTS, this::insert);
+        TARGET_SEARCH_RATIO,
+        (store, n) -> store.nearest(queries.get(n % queries.size())));
+    compare(stores, "inserts", TARGET_INSERT_RATIO, this::insert);
   }
 
-  private void insert(Vectors store, int number) throws Exception {
-    store.insert(number, corpus.another(number));
+  private void insert(VectorStore store, int number) throws Exception {
+    store.insert(number, corpus.perturbed(number));
   }
 
-  private void compare(List<Vectors> stores, String what, double wanted, Use use) throws Exception {
-    var figures = List.<List<Rate>>of(new ArrayList<>(), new ArrayList<>());
+  private void compare(List<VectorStore> stores, String label, double target, Operation operation)
+      throws Exception {
+    var results = List.<List<Throughput>>of(new ArrayList<>(), new ArrayList<>());
     for (var round = 0; round <= options.rounds; round++) {
-      Say.line("%s, %s", what, round == 0 ? "warm-up" : "round " + round + " of " + options.rounds);
+      ProgressLog.line(
+          "%s, %s", label, round == 0 ? "warm-up" : "round " + round + " of " + options.rounds);
       for (var i = 0; i < stores.size(); i++) {
         var store = stores.get(i);
         var time = round == 0 ? options.warmUp : options.round;
-        var rate = Rate.of(store, time, () -> use.of(store, next.incrementAndGet()));
+        var rate = Throughput.of(store, time, () -> operation.run(store, next.incrementAndGet()));
         if (round > 0) {
-          figures.get(i).add(rate);
+          results.get(i).add(rate);
         }
       }
     }
     for (var i = 0; i < stores.size(); i++) {
       System.out.printf(
-          "%-10s %-9s %,8.0f per processor second of the servers, %,8.0f a second%n",
+          "%-10s %-9s %,8.0f per server CPU second, %,8.0f per second%n",
           stores.get(i).name(),
-          what,
-          median(figures.get(i), Rate::perCpuSecond),
-          median(figures.get(i), Rate::perSecond));
+          label,
+          median(results.get(i), Throughput::perCpuSecond),
+          median(results.get(i), Throughput::perSecond));
     }
     var ratio =
-        median(figures.getFirst(), Rate::perCpuSecond)
-            / median(figures.getLast(), Rate::perCpuSecond);
-    System.out.printf("%-10s %-9s %.2f x, wanted %.1f x%n", "ratio", what, ratio, wanted);
-    isReached &= ratio >= wanted;
+        median(results.getFirst(), Throughput::perCpuSecond)
+            / median(results.getLast(), Throughput::perCpuSecond);
+    System.out.printf("%-10s %-9s %.2f x, target %.1f x%n", "ratio", label, ratio, target);
+    targetsMet &= ratio >= target;
   }
 
-  private static double median(List<Rate> rounds, ToDoubleFunction<Rate> figure) {
-    return rounds.stream().mapToDouble(figure).sorted().toArray()[rounds.size() / 2];
+  private static double median(List<Throughput> rounds, ToDoubleFunction<Throughput> metric) {
+    return rounds.stream().mapToDouble(metric).sorted().toArray()[rounds.size() / 2];
   }
 }

@@ -1,4 +1,7 @@
-/** Searches of near vectors beside another store: {@code bench/search}. */
+/**
+ * Implements {@code bench/search}, which compares Quorate's vector search with ArcadeDB, Lucene and
+ * hnswlib.
+ */
 @NullMarked
 package io.quorate.bench.search;
 

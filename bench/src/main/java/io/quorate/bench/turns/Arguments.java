@@ -6,19 +6,25 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The values of the options that the comparisons share. {@link IllegalArgumentException}, whose
- * message is for whoever typed it, when one makes no sense.
+ * Parses the option values that the benchmark scripts share. The methods throw {@link
+ * IllegalArgumentException} with a message for the user if a value is invalid.
  */
 public final class Arguments {
-  private static final int MOST_ROUNDS = 1_000;
-  private static final int MOST_SECONDS = 3_600;
+  private static final int MAX_ROUNDS = 1_000;
+  private static final int MAX_SECONDS = 3_600;
 
-  /** Where the script was called, since it goes to its own folder. */
-  private static final Path CALLER = Path.of(System.getProperty("bench.caller", ""));
+  /**
+   * The directory from which the script was invoked. Relative paths resolve against it, because the
+   * script changes to its own directory.
+   */
+  private static final Path CALLER_DIRECTORY = Path.of(System.getProperty("bench.caller", ""));
 
   private Arguments() {}
 
-  /** What {@code parse} answers; ends the process with exit code 2 when it makes no sense. */
+  /**
+   * Returns the result of {@code parse}. Prints an error and exits with status 2 if the arguments
+   * are invalid.
+   */
   public static <T> T orExit(String program, Supplier<T> parse) {
     try {
       return parse.get();
@@ -29,56 +35,60 @@ public final class Arguments {
     }
   }
 
-  public static List<String> words(String value) {
-    var words = List.of(value.split(",", -1)).stream().map(String::strip).distinct().toList();
-    if (words.contains("")) {
+  public static List<String> list(String value) {
+    var items = List.of(value.split(",", -1)).stream().map(String::strip).distinct().toList();
+    if (items.contains("")) {
       throw new IllegalArgumentException(
-          "a list is words with commas between them; found \"" + value + "\"");
+          "expected a comma-separated list without empty items; got \"" + value + "\"");
     }
-    return words;
+    return items;
   }
 
   public static List<Row> rows(String value) {
-    return words(value).stream().map(Row::of).toList();
+    return list(value).stream().map(Row::of).toList();
   }
 
   public static int rounds(String value) {
-    return number("--rounds", value, 1, MOST_ROUNDS);
+    return number("--rounds", value, 1, MAX_ROUNDS);
   }
 
   public static int seconds(String value) {
-    return number("--seconds", value, 1, MOST_SECONDS);
+    return number("--seconds", value, 1, MAX_SECONDS);
   }
 
   public static int warmUp(String value) {
-    return number("--warm-up", value, 0, MOST_SECONDS);
+    return number("--warm-up", value, 0, MAX_SECONDS);
   }
 
-  public static int number(String option, String value, int least, int most) {
+  public static int number(String option, String value, int min, int max) {
     try {
       var number = Integer.parseInt(value);
-      if (number >= least && number <= most) return number;
+      if (number >= min && number <= max) return number;
     } catch (NumberFormatException e) {
-      // Told below.
+      // Reported below.
     }
     throw new IllegalArgumentException(
-        "%s is %,d to %,d; found \"%s\"".formatted(option, least, most, value));
+        "%s must be between %,d and %,d; got \"%s\"".formatted(option, min, max, value));
   }
 
   public static Path file(String option, String value) {
-    var file = CALLER.resolve(value).toAbsolutePath();
+    var file = CALLER_DIRECTORY.resolve(value).toAbsolutePath();
     if (!Files.isRegularFile(file)) {
-      throw new IllegalArgumentException(option + " is a file that exists; found " + file);
+      throw new IllegalArgumentException(option + " must be an existing file; got " + file);
     }
     return file;
   }
 
-  /** Its folder must be there: nobody wants to learn of that after an hour. */
+  /**
+   * Returns the JSON output file. Checks up front that its directory exists, so that a long run
+   * does not fail at the end.
+   */
   public static Path json(String value) {
-    var file = CALLER.resolve(value).toAbsolutePath();
-    var folder = file.getParent();
-    if (value.isEmpty() || folder == null || !Files.isDirectory(folder)) {
-      throw new IllegalArgumentException("--json is a file in a folder that exists; found " + file);
+    var file = CALLER_DIRECTORY.resolve(value).toAbsolutePath();
+    var directory = file.getParent();
+    if (value.isEmpty() || directory == null || !Files.isDirectory(directory)) {
+      throw new IllegalArgumentException(
+          "--json must be a file in an existing directory; got " + file);
     }
     return file;
   }

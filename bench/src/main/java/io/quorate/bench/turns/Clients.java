@@ -4,17 +4,17 @@ import io.quorate.harness.load.Target;
 import java.util.List;
 
 /**
- * Open clients of a store, over which a load is spread.
+ * The open clients of a store, across which the load is distributed.
  *
- * @param closing ends their connections
+ * @param closer the action that closes the clients' connections
  */
-public record Clients(List<? extends Target> targets, Runnable closing) implements AutoCloseable {
+public record Clients(List<? extends Target> targets, Runnable closer) implements AutoCloseable {
   public Clients {
     targets = List.copyOf(targets);
   }
 
   @Override
   public void close() {
-    closing.run();
+    closer.run();
   }
 }

@@ -2,15 +2,15 @@ package io.quorate.bench.turns;
 
 import java.util.List;
 
-/** Which of the JVM's two compilers the nodes of Quorate use: see {@code docs/design/009}. */
+/** The JIT compilers that the Quorate nodes use; see {@code docs/design/009}. */
 public enum Compilers {
-  /** As {@code quorate up} starts them. */
+  /** C1 only, as with {@code quorate up}. */
   FIRST,
 
-  /** As a node that runs for days wants it; it takes minutes of load until it pays. */
+  /** C1 and C2, as recommended for long-running nodes. C2 pays off only after minutes of load. */
   BOTH;
 
-  /** Of the JVM, after those of {@code quorate up}. */
+  /** Returns the JVM flags to append to those of {@code quorate up}. */
   public List<String> flags() {
     return switch (this) {
       case FIRST -> List.of();
@@ -18,13 +18,13 @@ public enum Compilers {
           List.of(
               "-XX:TieredStopAtLevel=4",
               "-XX:ReservedCodeCacheSize=128m",
-              "-XX:Tier3LoadFeedback=5", // the JVM's own; what is less is for a quick start
-              // As in deploy/: smaller objects, a third less to compile, and code as fast.
+              "-XX:Tier3LoadFeedback=5", // the JVM default; lower values favor startup
+              // As in deploy/: smaller objects, and a third less to compile at the same speed.
               "-XX:+UseCompactObjectHeaders",
               "-XX:MaxInlineLevel=9",
               "-XX:InlineSmallCode=1500",
               "-XX:FreqInlineSize=160",
-              // What the JVM gives the young generation by itself after half an hour of full load.
+              // The young generation size that the JVM reaches after half an hour of full load.
               "-Xms256m",
               "-XX:NewSize=128m");
     };

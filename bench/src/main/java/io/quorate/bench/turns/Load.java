@@ -10,19 +10,25 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** What the stores are put under: 100,000 keys of 16 bytes, values of 256, drawn at random. */
-public final class Load implements Callers {
+/**
+ * The standard benchmark load: random operations on 100,000 keys of 16 bytes with values of 256
+ * bytes.
+ */
+public final class Load implements LoadDriver {
   private static final Keys KEYS = new Keys("bench/", 100_000);
   private static final int VALUE_BYTES = 256;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Of load before what is measured, in every round: the store has waited for its turn. */
+  /**
+   * The seconds of unmeasured load at the start of every round, needed because the store was idle
+   * while the other store was measured.
+   */
   private static final int SETTLE_SECONDS = 2;
 
   private final Clients clients;
   private final Row row;
 
-  /** Closes the clients in the end. */
+  /** Creates a load that takes ownership of the clients and closes them. */
   public Load(Clients clients, Row row) {
     this.clients = clients;
     this.row = row;
@@ -37,17 +43,17 @@ public final class Load implements Callers {
   public Round measure(
       int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
       throws InterruptedException {
-    var window = new Window(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
+    var window = new CpuWindow(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
     var report =
         LoadRun.of(
                 plan(row.work().kind(), number),
                 new Schedule.Closed(row.callers()),
                 clients.targets(),
                 new LoadRun.Times(SETTLE_SECONDS, seconds, TIMEOUT))
-            .run(new CountDownLatch(1), window); // Ctrl-C ends the process instead
+            .run(new CountDownLatch(1), window); // never signaled; Ctrl-C exits the JVM
     if (report.partial() || report.operations() == 0) {
       throw new IllegalStateException(
-          "too little was answered in round %d: %s".formatted(number, report.errorsByCode()));
+          "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));
     }
     return Round.of(number, report, window.used());
   }

@@ -6,9 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Where it was measured: without it no figure means anything.
+ * Describes the machine on which a benchmark ran, which is needed to interpret its results.
  *
- * @param disk kind of the file system that the data is on
+ * @param disk the type of the file system that holds the data
  */
 public record Machine(
     String processor, int cores, long memoryMib, String kernel, String disk, String jdk) {
@@ -24,7 +24,7 @@ public record Machine(
         Runtime.version().toString());
   }
 
-  /** The value of the first {@code name : value} in a file. */
+  /** Returns the value of the first {@code name : value} line in a file. */
   private static String first(String file, String name) throws IOException {
     return Files.readAllLines(Path.of(file)).stream()
         .filter(line -> line.startsWith(name))
@@ -33,7 +33,10 @@ public record Machine(
         .orElse("unknown");
   }
 
-  /** Whether an fsync costs nothing there, and the comparison is worth as much. */
+  /**
+   * Returns whether the data is on a memory-backed file system, where fsync is free and results are
+   * not representative.
+   */
   public boolean isInMemory() {
     return disk.equals("tmpfs") || disk.equals("ramfs");
   }

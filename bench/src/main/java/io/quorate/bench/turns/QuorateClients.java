@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
 public final class QuorateClients {
   private QuorateClients() {}
 
-  /** Those for a row; {@code endpoints} are the gRPC addresses of all nodes. */
+  /** Opens the clients for a row, given the gRPC addresses of all nodes. */
   public static Clients open(List<String> endpoints, Row row) {
     var clients = new ArrayList<QuorateClient>();
     for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints, row.work()));
@@ -62,7 +62,7 @@ public final class QuorateClients {
     }
   }
 
-  /** All at once: each waits a moment for its farewell. */
+  /** Closes the clients concurrently, because each one blocks briefly while it shuts down. */
   private static void close(List<QuorateClient> clients) {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var client : clients) threads.execute(client::close);

@@ -9,12 +9,12 @@ import java.util.List;
 /**
  * One measurement of one store.
  *
- * @param number from 1
- * @param p50 in microseconds, as all latencies here
- * @param serverCpu of all nodes, in microseconds for an operation
- * @param clientCpu of the generator, in microseconds for an operation
- * @param othersCores processors that the nodes of the waiting store kept busy
- * @param restCores processors that all else kept busy
+ * @param number the 1-based round number
+ * @param p50 the median latency; all latencies are in microseconds
+ * @param serverCpu the CPU time of all nodes, in microseconds per operation
+ * @param clientCpu the CPU time of the load generator, in microseconds per operation
+ * @param idleStoreCores the average number of cores that the idle store's nodes used
+ * @param restCores the average number of cores that everything else used
  */
 public record Round(
     int number,
@@ -25,11 +25,11 @@ public record Round(
     long errors,
     double serverCpu,
     double clientCpu,
-    double othersCores,
+    double idleStoreCores,
     double restCores)
     implements Serializable {
 
-  static Round of(int number, Report report, Cpu cpu) {
+  static Round of(int number, Report report, CpuTimes cpu) {
     var operations = report.operations();
     var nanos = report.seconds() * 1e9;
     return new Round(
@@ -41,7 +41,7 @@ public record Round(
         report.errors(),
         cpu.servers() / 1e3 / operations,
         cpu.client() / 1e3 / operations,
-        cpu.others() / nanos,
+        cpu.idleStore() / nanos,
         cpu.rest() / nanos);
   }
 
@@ -49,7 +49,7 @@ public record Round(
     return rounds.stream().mapToLong(Round::errors).sum();
   }
 
-  /** For scripts. */
+  /** Returns this round as JSON fields. */
   public Json.Fields json() {
     return Json.fields()
         .add("round", number)
@@ -60,7 +60,7 @@ public record Round(
         .add("errors", errors)
         .add("nodes_cpu_us", serverCpu)
         .add("generator_cpu_us", clientCpu)
-        .add("waiting_store_cores", othersCores)
+        .add("waiting_store_cores", idleStoreCores)
         .add("rest_cores", restCores);
   }
 }

@@ -3,12 +3,15 @@ package io.quorate.bench.turns;
 import java.util.List;
 import java.util.Locale;
 
-/** A load that stores are compared under: so many callers, each waits for its answer. */
+/**
+ * A benchmark case, shown as one row of the report: an operation type and a number of closed-loop
+ * callers.
+ */
 public enum Row {
   PUT_256(Work.PUT, 256),
   PUT_64(Work.PUT, 64),
   PUT_16(Work.PUT, 16),
-  /** A client for each caller: none has anything to batch. */
+  /** Puts with a separate client for each caller, which prevents client-side batching. */
   PUT_256_CONNECTIONS(Work.PUT, 256, true),
   PUT_1(Work.PUT, 1),
   GET_256(Work.GET, 256),
@@ -32,16 +35,18 @@ public enum Row {
     this.separate = separate;
   }
 
-  /** The row of that word; {@link IllegalArgumentException} when there is none. */
-  public static Row of(String word) {
+  /**
+   * Returns the row with the given name. Throws {@link IllegalArgumentException} if there is none.
+   */
+  public static Row of(String label) {
     for (var row : values()) {
-      if (row.toString().equals(word)) return row;
+      if (row.toString().equals(label)) return row;
     }
     throw new IllegalArgumentException(
-        "there is no row \"%s\"; there are %s".formatted(word, words()));
+        "unknown row \"%s\"; expected one of %s".formatted(label, names()));
   }
 
-  static String words() {
+  static String names() {
     return String.join(",", all().stream().map(Row::toString).toList());
   }
 
@@ -57,19 +62,20 @@ public enum Row {
     return callers;
   }
 
-  /** Whether each caller has a client of its own. */
+  /** Returns whether each caller uses a separate client. */
   public boolean separate() {
     return separate;
   }
 
   /**
-   * Connections of a store whose clients keep {@code usual} of them, if there are as many callers.
+   * Returns the number of connections to open for a store that normally uses {@code defaultCount}
+   * connections. The result never exceeds the number of callers.
    */
-  public int connections(int usual) {
-    return separate ? callers : Math.min(usual, callers);
+  public int connections(int defaultCount) {
+    return separate ? callers : Math.min(defaultCount, callers);
   }
 
-  /** The word of options and reports: {@code put-256}. */
+  /** Returns the name used in options and reports, such as {@code put-256}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

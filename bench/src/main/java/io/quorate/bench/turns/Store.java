@@ -4,36 +4,34 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * A store under load. For one thread. Closing ends the processes that it started, and no others.
- */
+/** A store to benchmark. Closing it stops only the processes that it started. Not thread-safe. */
 public interface Store extends AutoCloseable {
-  /** The word of options and reports. */
+  /** Returns the name used in options and reports. */
   String name();
 
   /**
-   * Starts three nodes that sync what they acknowledge, with all of their data in {@code folder},
-   * and waits until they take writes.
+   * Starts three nodes that fsync writes before acknowledging them and keep their data in {@code
+   * folder}. Blocks until the cluster accepts writes.
    *
-   * @throws AssertionError when they do not
+   * @throws AssertionError if the cluster does not become writable
    */
-  void start(Path folder) throws IOException, InterruptedException;
+  void start(Path directory) throws IOException, InterruptedException;
 
-  /** Of the store that was started. */
+  /** Returns the version of the running store. */
   String version() throws IOException, InterruptedException;
 
-  /** Those for a row. */
-  Callers callers(Row row) throws IOException, InterruptedException;
+  /** Opens a load driver for a row. */
+  LoadDriver loadDriver(Row row) throws IOException, InterruptedException;
 
-  /** Whether its code is compiled while it runs, and so needs all of a long warm-up. */
-  default boolean isCompiledLate() {
+  /** Returns whether the server is JIT-compiled and therefore needs the full warm-up. */
+  default boolean isJitCompiled() {
     return true;
   }
 
-  /** The nodes. */
+  /** Returns the processes of the store's nodes. */
   List<ProcessHandle> processes();
 
-  /** Throws {@link AssertionError}, with the last lines of its log, when a node has ended. */
+  /** Throws {@link AssertionError} with the last lines of a node's log if that node has exited. */
   void requireAlive();
 
   @Override

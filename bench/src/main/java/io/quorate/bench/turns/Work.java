@@ -2,16 +2,19 @@ package io.quorate.bench.turns;
 
 import io.quorate.harness.load.OperationKind;
 
-/** What a row asks of a store. */
+/** The type of operation that a benchmark row performs. */
 public enum Work {
   PUT,
-  /** Linearizable, from whoever serves that by itself. */
+  /** A linearizable read from the node that the store uses by default. */
   GET,
-  /** From the leader by its lease: linearizable but for changes of leader and pauses. */
+  /**
+   * A lease read from the leader, which is linearizable except around leader changes and process
+   * pauses.
+   */
   GET_LEASE,
-  /** Linearizable, from a follower. */
+  /** A linearizable read from a follower. */
   GET_FOLLOWER,
-  /** Whatever a follower has. */
+  /** A possibly stale read of a follower's local state. */
   GET_EVENTUAL;
 
   OperationKind kind() {

@@ -1,18 +1,19 @@
 /**
- * Two stores measured in turns, A B A B, on one machine: what the comparisons share.
+ * Shared code for benchmarks that measure two stores alternately (A, B, A, B) on one machine.
  *
- * <p>A {@link io.quorate.bench.turns.Store} has three nodes, and {@link
- * io.quorate.bench.turns.Callers} for a {@link io.quorate.bench.turns.Row}. {@link
- * io.quorate.bench.turns.Turns} has two of them running, and nothing else, since idle JVMs are not
- * free: what the other one used while one was measured is told with the results. Row by row the two
- * are measured in turns, so that a machine that slows down slows down both; {@code Load} drives
- * them, with the generator of {@code quorate bench}.
+ * <p>A {@link io.quorate.bench.turns.Store} runs three nodes and provides a {@link
+ * io.quorate.bench.turns.LoadDriver} for each {@link io.quorate.bench.turns.Row}. {@link
+ * io.quorate.bench.turns.AlternatingRunner} keeps only two stores running, because idle JVMs also
+ * use CPU; the idle store's usage is reported with the results. Alternating rounds make a slowdown
+ * of the machine affect both stores equally. {@code Load} drives the stores with the load generator
+ * of {@code quorate bench}.
  *
- * <p>The processor time of the nodes, of the generator and of the machine is read from {@code
- * /proc} where the measured seconds begin and where they end. A rate of operations depends on
- * whatever else the machine does; the processor time of an operation hardly does.
+ * <p>The CPU time of the nodes, the generator and the machine is read from {@code /proc} at the
+ * start and end of each measurement. Throughput depends on other load on the machine, but CPU time
+ * per operation hardly does.
  *
- * <p>One thread does all of it. The operations begin and end on the threads of the stores' clients.
+ * <p>A single thread controls the benchmark. Operations start and complete on the threads of the
+ * stores' clients.
  */
 @NullMarked
 package io.quorate.bench.turns;

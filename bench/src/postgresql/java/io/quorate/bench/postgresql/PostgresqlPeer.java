@@ -1,7 +1,7 @@
 package io.quorate.bench.postgresql;
 
+import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Place;
 import io.quorate.bench.peers.Servers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Row;
@@ -15,20 +15,20 @@ import java.util.List;
 import java.util.Optional;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** PostgreSQL; the first node is the primary. */
+/** Runs a PostgreSQL primary, which is the first node, and two standbys. */
 public final class PostgresqlPeer extends Servers implements Peer {
   private static final String USER = "bench";
-  private static final int ANSWER_SECONDS = 10;
+  private static final int TIMEOUT_SECONDS = 10;
 
-  /** More than the callers of any row. */
-  private static final int MOST_CONNECTIONS = 300;
+  /** The connection limit, which exceeds the number of callers in any row. */
+  private static final int MAX_CONNECTIONS = 300;
 
-  private List<Place> places = List.of();
+  private List<NodeLocation> locations = List.of();
   private String commit = "on";
   private String version = "";
 
   @Override
-  public boolean isCompiledLate() {
+  public boolean isJitCompiled() {
     return false;
   }
 
@@ -50,89 +50,89 @@ public final class PostgresqlPeer extends Servers implements Peer {
 
   @Override
   public Optional<String> meaning(Row row) {
-    var what =
+    var description =
         switch (row.work()) {
           case PUT -> "prepared upsert, synchronous_commit " + commit + ", ANY 1 of two standbys";
           case GET, GET_LEASE -> "prepared SELECT at the primary";
           case GET_FOLLOWER -> "";
           case GET_EVENTUAL -> "prepared SELECT at the standbys";
         };
-    return Optional.of(what + "; a connection for each caller; no consensus")
-        .filter(_ -> !what.isEmpty());
+    return Optional.of(description + "; a connection for each caller; no consensus")
+        .filter(_ -> !description.isEmpty());
   }
 
   @Override
-  public void start(Path folder) throws IOException {
-    places = Place.three(folder);
-    var primary = places.getFirst();
+  public void start(Path directory) throws IOException {
+    locations = NodeLocation.allocateThree(directory);
+    var primary = locations.getFirst();
     start(
         primary,
         "initdb --pgdata data --username %s --auth trust --encoding UTF8 --no-locale"
             .formatted(USER));
-    await("postgresql takes connections", this::connects);
-    for (var standby : places.subList(1, places.size())) {
+    await("postgresql accepts connections", this::connects);
+    for (var standby : locations.subList(1, locations.size())) {
       start(
           standby,
           "pg_basebackup --pgdata data --host %s --port %d --username %s --checkpoint fast"
-                  .formatted(Place.HOST, primary.port(), USER)
+                  .formatted(NodeLocation.HOST, primary.port(), USER)
               + " --write-recovery-conf");
     }
-    await("both standbys of postgresql follow", this::takesWrites);
+    await("both postgresql standbys are streaming", this::acceptsWrites);
   }
 
-  /** Makes the data of a node by that command, then runs the server on it. */
-  private void start(Place place, String preparation) throws IOException {
+  /** Initializes a node's data directory with the given command, and then starts the server. */
+  private void start(NodeLocation location, String preparation) throws IOException {
     var command = new ArrayList<String>();
-    // It refuses to run as root, but not as root by another name, whose files are as well root's.
+    // PostgreSQL refuses to run as root, so map root and its files to another user in a namespace.
     if (System.getProperty("user.name").equals("root")) {
       command.addAll(List.of("unshare", "--ipc", "--map-user=daemon", "--map-group=daemon"));
     }
     command.addAll(List.of("sh", "-c", preparation + " && exec postgres -D data \"$@\"", "sh"));
     var settings =
         List.of(
-            "listen_addresses=" + Place.HOST,
-            "port=" + place.port(),
+            "listen_addresses=" + NodeLocation.HOST,
+            "port=" + location.port(),
             "unix_socket_directories=",
-            "max_connections=" + MOST_CONNECTIONS,
+            "max_connections=" + MAX_CONNECTIONS,
             "synchronous_commit=" + commit,
             "synchronous_standby_names=ANY 1 (*)",
-            // The default of 1 GB is a checkpoint every minute or so under this load.
+            // The default of 1 GB would trigger a checkpoint about every minute under this load.
             "max_wal_size=4GB",
-            // So that a standby which is slow for a moment still finds what it lacks.
+            // Retain enough WAL for a briefly lagging standby to catch up.
             "wal_keep_size=2GB");
     for (var setting : settings) command.addAll(List.of("-c", setting));
-    launch(command, place.folder());
+    launch(command, location.directory());
   }
 
   private boolean connects() throws SQLException {
-    try (var connection = open(places.getFirst())) {
+    try (var connection = open(locations.getFirst())) {
       version = connection.getMetaData().getDatabaseProductVersion();
       return true;
     }
   }
 
-  private boolean takesWrites() throws SQLException {
-    try (var connection = open(places.getFirst());
+  private boolean acceptsWrites() throws SQLException {
+    try (var connection = open(locations.getFirst());
         var statement = connection.createStatement()) {
       try (var standbys =
           statement.executeQuery(
               "SELECT count(*) FROM pg_stat_replication"
                   + " WHERE application_name = 'walreceiver' AND state = 'streaming'")) {
-        if (!standbys.next() || standbys.getInt(1) < places.size() - 1) return false;
+        if (!standbys.next() || standbys.getInt(1) < locations.size() - 1) return false;
       }
       var _ = statement.executeUpdate(PostgresqlTarget.TABLE);
       return true;
     }
   }
 
-  private static Connection open(Place place) throws SQLException {
+  private static Connection open(NodeLocation location) throws SQLException {
     var source = new PGSimpleDataSource();
-    source.setServerNames(new String[] {Place.HOST});
-    source.setPortNumbers(new int[] {place.port()});
+    source.setServerNames(new String[] {NodeLocation.HOST});
+    source.setPortNumbers(new int[] {location.port()});
     source.setDatabaseName("postgres");
     source.setUser(USER);
-    source.setSocketTimeout(ANSWER_SECONDS);
-    // The server prepares a statement at its first use instead of its fifth.
+    source.setSocketTimeout(TIMEOUT_SECONDS);
+    // Prepare statements on the server at their first use instead of their fifth.
     source.setPrepareThreshold(1);
     return source.getConnection();
   }
@@ -143,15 +143,15 @@ public final class PostgresqlPeer extends Servers implements Peer {
   }
 
   /*
-   * The server works off a connection one transaction after the other, each with its wait for the disk and the standbys. With a
-   * connection for each caller they wait together, for one fsync.
+   * The server runs one transaction at a time per connection, and each waits for the disk and the
+   * standbys. One connection per caller lets transactions share an fsync through group commit.
    */
   @Override
   public Clients clients(Row row) throws IOException {
     var nodes =
         switch (row.work()) {
-          case PUT, GET, GET_LEASE, GET_FOLLOWER -> places.subList(0, 1);
-          case GET_EVENTUAL -> places.subList(1, places.size());
+          case PUT, GET, GET_LEASE, GET_FOLLOWER -> locations.subList(0, 1);
+          case GET_EVENTUAL -> locations.subList(1, locations.size());
         };
     var targets = new ArrayList<PostgresqlTarget>();
     try {

@@ -11,11 +11,14 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection under load, with a virtual thread of its own, since the driver waits for each
- * answer. The caller's next operation begins on that thread too, without a hop to another.
+ * Sends load over one JDBC connection. The driver blocks, so each connection has its own virtual
+ * thread. The caller's next operation starts on that thread too, without a handoff.
  */
 final class PostgresqlTarget implements Target, AutoCloseable {
-  /** Room for new versions beside the old ones: then a put leaves the index alone. */
+  /**
+   * The table definition. The fill factor leaves room for HOT updates, so a put does not modify the
+   * index.
+   */
   static final String TABLE =
       "CREATE TABLE IF NOT EXISTS kv (key bytea PRIMARY KEY, value bytea NOT NULL)"
           + " WITH (fillfactor = 50)";
@@ -36,7 +39,7 @@ final class PostgresqlTarget implements Target, AutoCloseable {
 
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
-    return answer(
+    return submit(
         () -> {
           put.setBytes(1, key);
           put.setBytes(2, value);
@@ -46,7 +49,7 @@ final class PostgresqlTarget implements Target, AutoCloseable {
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    return answer(
+    return submit(
         () -> {
           get.setBytes(1, key);
           try (var rows = get.executeQuery()) {
@@ -55,22 +58,22 @@ final class PostgresqlTarget implements Target, AutoCloseable {
         });
   }
 
-  private <T> CompletableFuture<T> answer(Callable<T> question) {
-    var answer = new CompletableFuture<T>();
+  private <T> CompletableFuture<T> submit(Callable<T> call) {
+    var result = new CompletableFuture<T>();
     thread.execute(
         () -> {
           try {
-            answer.complete(question.call());
+            result.complete(call.call());
           } catch (Exception e) {
-            answer.completeExceptionally(e);
+            result.completeExceptionally(e);
           }
         });
-    return answer;
+    return result;
   }
 
   @Override
-  public boolean isHit(@Nullable Object answer) {
-    return answer instanceof byte[] value && value.length > 0;
+  public boolean isHit(@Nullable Object result) {
+    return result instanceof byte[] value && value.length > 0;
   }
 
   @Override
@@ -79,7 +82,7 @@ final class PostgresqlTarget implements Target, AutoCloseable {
     try {
       connection.close();
     } catch (SQLException e) {
-      // The server has ended, and the connection with it.
+      // The server has exited, so the connection is already closed.
     }
   }
 }

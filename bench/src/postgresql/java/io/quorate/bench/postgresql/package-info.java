@@ -1,6 +1,6 @@
 /**
- * PostgreSQL beside Quorate: one primary and two streaming standbys of Debian's server, by the JDBC
- * driver. This is no consensus: nobody promotes a standby here.
+ * Benchmark adapter for PostgreSQL: one primary and two streaming standbys from Debian's package,
+ * accessed through JDBC. This setup has no consensus and no automatic failover.
  */
 @NullMarked
 package io.quorate.bench.postgresql;

@@ -4,8 +4,8 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
+import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Place;
 import io.quorate.bench.peers.Servers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Row;
@@ -17,21 +17,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Redis; the first node is the primary. */
+/** Runs a Redis primary, which is the first node, and two replicas. */
 public final class RedisPeer extends Servers implements Peer {
-  private static final long ANSWER_MS = 2_000;
+  private static final long TIMEOUT_MS = 2_000;
   private static final String VERSION = "redis_version:";
 
   private final RedisClient client = RedisClient.create();
-  private List<Place> places = List.of();
+  private List<NodeLocation> locations = List.of();
 
-  /** That a put waits for. */
+  /** The number of replicas that a put waits for. */
   private int replicas = 1;
 
   private String version = "";
 
   @Override
-  public boolean isCompiledLate() {
+  public boolean isJitCompiled() {
     return false;
   }
 
@@ -62,44 +62,44 @@ public final class RedisPeer extends Servers implements Peer {
   }
 
   @Override
-  public void start(Path folder) throws IOException {
-    places = Place.three(folder);
-    for (var place : places) launch(command(place), place.folder());
-    await("redis takes writes and both replicas follow", this::takesWrites);
+  public void start(Path directory) throws IOException {
+    locations = NodeLocation.allocateThree(directory);
+    for (var location : locations) launch(command(location), location.directory());
+    await("redis accepts writes and both replicas are in sync", this::acceptsWrites);
   }
 
-  private List<String> command(Place place) {
+  private List<String> command(NodeLocation location) {
     var command =
         new ArrayList<>(
             List.of(
                 "redis-server",
                 "--port",
-                Integer.toString(place.port()),
+                Integer.toString(location.port()),
                 "--bind",
-                Place.HOST,
+                NodeLocation.HOST,
                 "--dir",
-                place.folder().toString(),
-                // fsync before each reply, as the other stores do; no snapshots beside the log.
+                location.directory().toString(),
+                // fsync before each reply, as the other stores do, and disable RDB snapshots.
                 "--appendonly",
                 "yes",
                 "--appendfsync",
                 "always",
                 "--save",
                 ""));
-    var primary = places.getFirst();
-    if (!place.equals(primary)) {
-      command.addAll(List.of("--replicaof", Place.HOST, Integer.toString(primary.port())));
+    var primary = locations.getFirst();
+    if (!location.equals(primary)) {
+      command.addAll(List.of("--replicaof", NodeLocation.HOST, Integer.toString(primary.port())));
     }
     return command;
   }
 
-  private boolean takesWrites() {
-    try (var connection = open(places.getFirst())) {
+  private boolean acceptsWrites() {
+    try (var connection = open(locations.getFirst())) {
       var commands = connection.sync();
       var ready = "ready".getBytes(StandardCharsets.UTF_8);
       var _ = commands.set(ready, ready);
       version = version(commands.info("server"));
-      return commands.waitForReplication(2, ANSWER_MS) == 2;
+      return commands.waitForReplication(2, TIMEOUT_MS) == 2;
     }
   }
 
@@ -111,8 +111,9 @@ public final class RedisPeer extends Servers implements Peer {
         .orElse("unknown");
   }
 
-  private StatefulRedisConnection<byte[], byte[]> open(Place place) {
-    return client.connect(ByteArrayCodec.INSTANCE, RedisURI.create(Place.HOST, place.port()));
+  private StatefulRedisConnection<byte[], byte[]> open(NodeLocation location) {
+    return client.connect(
+        ByteArrayCodec.INSTANCE, RedisURI.create(NodeLocation.HOST, location.port()));
   }
 
   @Override
@@ -121,27 +122,28 @@ public final class RedisPeer extends Servers implements Peer {
   }
 
   /*
-   * WAIT blocks its connection: what comes after it on the same one is not even read. So a caller that waits has a connection of
-   * its own in all rows, which is the best that can be done for Redis. All others share one, as Lettuce advises.
+   * WAIT blocks its connection, and the server reads no later commands from it. Each caller that
+   * uses WAIT therefore gets its own connection, which is the best case for Redis. All other
+   * callers share one connection, as Lettuce recommends.
    */
   @Override
   public Clients clients(Row row) {
     var connections =
         switch (row.work()) {
-          case PUT -> putting(replicas == 0 ? row.connections(1) : row.callers());
-          case GET, GET_LEASE, GET_FOLLOWER -> List.of(open(places.getFirst()));
-          case GET_EVENTUAL -> places.stream().skip(1).map(this::open).toList();
+          case PUT -> openPutConnections(replicas == 0 ? row.connections(1) : row.callers());
+          case GET, GET_LEASE, GET_FOLLOWER -> List.of(open(locations.getFirst()));
+          case GET_EVENTUAL -> locations.stream().skip(1).map(this::open).toList();
         };
     return new Clients(
         connections.stream().map(each -> new RedisTarget(each, replicas)).toList(),
         () -> connections.forEach(StatefulRedisConnection::close));
   }
 
-  private List<StatefulRedisConnection<byte[], byte[]>> putting(int count) {
+  private List<StatefulRedisConnection<byte[], byte[]>> openPutConnections(int count) {
     var connections = new ArrayList<StatefulRedisConnection<byte[], byte[]>>();
     for (var i = 0; i < count; i++) {
-      var connection = open(places.getFirst());
-      // Both commands of a put leave together.
+      var connection = open(locations.getFirst());
+      // Flush manually, so that SET and WAIT are sent together.
       connection.setAutoFlushCommands(false);
       connections.add(connection);
     }

@@ -6,9 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection under load. A put is SET, done when it is in the log of the primary.
+ * Sends load over one Redis connection. A put is a SET, which completes once it is in the primary's
+ * append-only file.
  *
- * @param replicas when there are any, WAIT follows in the same packet: as many have it too then
+ * @param replicas the number of replicas that must also receive a put; if positive, a WAIT is sent
+ *     in the same packet
  */
 record RedisTarget(StatefulRedisConnection<byte[], byte[]> connection, int replicas)
     implements Target {
@@ -22,13 +24,14 @@ record RedisTarget(StatefulRedisConnection<byte[], byte[]> connection, int repli
       connection.flushCommands();
       return set.toCompletableFuture();
     }
-    var held = commands.waitForReplication(replicas, WAIT_MS);
+    var replicated = commands.waitForReplication(replicas, WAIT_MS);
     connection.flushCommands();
-    return set.thenCombine(held, (_, count) -> acknowledged(count)).toCompletableFuture();
+    return set.thenCombine(replicated, (_, count) -> acknowledged(count)).toCompletableFuture();
   }
 
   private long acknowledged(long count) {
-    if (count < replicas) throw new IllegalStateException("%d replicas have it".formatted(count));
+    if (count < replicas)
+      throw new IllegalStateException("only %d replicas acknowledged the write".formatted(count));
     return count;
   }
 
@@ -38,7 +41,7 @@ record RedisTarget(StatefulRedisConnection<byte[], byte[]> connection, int repli
   }
 
   @Override
-  public boolean isHit(@Nullable Object answer) {
-    return answer != null;
+  public boolean isHit(@Nullable Object result) {
+    return result != null;
   }
 }

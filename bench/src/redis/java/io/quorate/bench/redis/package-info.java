@@ -1,7 +1,7 @@
 /**
- * Redis beside Quorate: one primary and two replicas of Debian's server, by the client Lettuce.
- * This is no consensus: nobody elects another primary here, WAIT says that a replica has received a
- * write, and a write that was acknowledged can be lost when another primary is made.
+ * Benchmark adapter for Redis: one primary and two replicas from Debian's package, accessed through
+ * Lettuce. This setup has no consensus and no automatic failover. WAIT confirms only that a replica
+ * has received a write, so an acknowledged write can be lost when a replica is promoted.
  */
 @NullMarked
 package io.quorate.bench.redis;

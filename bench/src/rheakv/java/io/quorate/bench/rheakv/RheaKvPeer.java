@@ -8,8 +8,8 @@ import com.alipay.sofa.jraft.rhea.options.configured.MultiRegionRouteTableOption
 import com.alipay.sofa.jraft.rhea.options.configured.PlacementDriverOptionsConfigured;
 import com.alipay.sofa.jraft.rhea.options.configured.RheaKVStoreOptionsConfigured;
 import io.quorate.bench.peers.Jvm;
+import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Place;
 import io.quorate.bench.peers.Servers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Row;
@@ -22,14 +22,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** RheaKV. */
+/** Runs a three-node RheaKV cluster. */
 public final class RheaKvPeer extends Servers implements Peer {
-  /** Of all keys, when nothing is said of regions. */
+  /** The ID of the default region, which covers all keys. */
   private static final long REGION = -1;
 
   /**
-   * What it serializes with looks into classes of the JDK. The heap is generous for what is loaded;
-   * the rest only silences the JVM and the log.
+   * The JVM flags of the servers. RheaKV's serializer needs reflective access to JDK classes. The
+   * heap is ample for this load, and the other flags only suppress warnings and logging.
    */
   private static final List<String> FLAGS =
       List.of(
@@ -54,30 +54,31 @@ public final class RheaKvPeer extends Servers implements Peer {
         switch (row.work()) {
           case PUT -> row.separate() ? "put, clients that do not batch" : "put, one client";
           case GET -> "get at the leader, one client";
-          case GET_LEASE -> "get at the leader, one client; reads by lease are not the default";
+          case GET_LEASE -> "get at the leader, one client; lease reads are not the default";
           case GET_FOLLOWER -> "get at all nodes in turn, one client";
           case GET_EVENTUAL -> "get that is not \"safe\" at all nodes in turn, one client";
         });
   }
 
   @Override
-  public void start(Path folder) throws IOException {
-    var places = Place.three(folder);
-    addresses = places.stream().map(each -> each.address(0)).collect(Collectors.joining(","));
-    for (var place : places) launch(command(place), place.folder());
+  public void start(Path directory) throws IOException {
+    var locations = NodeLocation.allocateThree(directory);
+    addresses = locations.stream().map(each -> each.address(0)).collect(Collectors.joining(","));
+    for (var location : locations) launch(command(location), location.directory());
     var store = open(Row.PUT_1);
     try {
       var ready = "ready".getBytes(StandardCharsets.UTF_8);
-      await("RheaKV takes writes", () -> store.bPut("ready", ready));
+      await("RheaKV accepts writes", () -> store.bPut("ready", ready));
     } finally {
       store.shutdown();
     }
   }
 
-  private List<String> command(Place place) {
+  private List<String> command(NodeLocation location) {
     var command = new ArrayList<>(Jvm.command(this, FLAGS));
     command.add(RheaKvServer.class.getName());
-    command.addAll(List.of(place.folder().toString(), Integer.toString(place.port()), addresses));
+    command.addAll(
+        List.of(location.directory().toString(), Integer.toString(location.port()), addresses));
     return command;
   }
 
@@ -96,7 +97,8 @@ public final class RheaKvPeer extends Servers implements Peer {
                     .withRegionRouteTableOptionsList(regions)
                     .config());
     if (row.separate()) {
-      // Hundreds of clients in one process, with all threads of each, would be measured instead.
+      // Disable the per-client thread pools, which would dominate the measurement with hundreds of
+      // clients.
       options
           .withBatchingOptions(
               BatchingOptionsConfigured.newConfigured().withAllowBatching(false).config())
@@ -104,11 +106,12 @@ public final class RheaKvPeer extends Servers implements Peer {
           .withRpcOptions(withoutThreads());
     }
     var store = new DefaultRheaKVStore();
-    if (!store.init(options.config())) throw new IllegalStateException("its client did not start");
+    if (!store.init(options.config()))
+      throw new IllegalStateException("the RheaKV client failed to start");
     return store;
   }
 
-  /** Callbacks then run on the threads of the sockets. */
+  /** Returns RPC options without a callback pool, so that callbacks run on the I/O threads. */
   private static RpcOptions withoutThreads() {
     var options = new RpcOptions();
     options.setCallbackExecutorCorePoolSize(0);

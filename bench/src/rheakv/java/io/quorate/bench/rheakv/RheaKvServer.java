@@ -10,27 +10,30 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A node, as in the examples of RheaKV: one region for all keys, in RocksDB, and no placement
- * driver. Its Raft log is synced by default, the RocksDB that it is applied to needs no log.
+ * Runs one RheaKV node, configured as in RheaKV's examples: a single region in RocksDB and no
+ * placement driver. The Raft log is fsynced by default, so RocksDB needs no write-ahead log.
  */
 public final class RheaKvServer {
   static final String CLUSTER = "bench";
 
-  /** A constant of its own: the class path of a node has nothing of Quorate. */
+  /**
+   * The listen address. It is duplicated here because Quorate's classes are not on the node's class
+   * path.
+   */
   private static final String HOST = "127.0.0.1";
 
   private RheaKvServer() {}
 
-  /** {@code FOLDER PORT SERVERS}. */
+  /** Starts the node. The arguments are {@code DIRECTORY PORT SERVERS}. */
   public static void main(String[] arguments) throws InterruptedException {
-    var folder = arguments[0];
+    var directory = arguments[0];
     var port = Integer.parseInt(arguments[1]);
     var engine =
         StoreEngineOptionsConfigured.newConfigured()
             .withStorageType(StorageType.RocksDB)
             .withRocksDBOptions(
-                RocksDBOptionsConfigured.newConfigured().withDbPath(folder + "/db").config())
-            .withRaftDataPath(folder + "/raft")
+                RocksDBOptionsConfigured.newConfigured().withDbPath(directory + "/db").config())
+            .withRaftDataPath(directory + "/raft")
             .withServerAddress(new Endpoint(HOST, port))
             .config();
     var options =
@@ -41,7 +44,7 @@ public final class RheaKvServer {
             .withPlacementDriverOptions(
                 PlacementDriverOptionsConfigured.newConfigured().withFake(true).config())
             .config();
-    if (!new DefaultRheaKVStore().init(options)) System.exit(1); // it has logged why
+    if (!new DefaultRheaKVStore().init(options)) System.exit(1); // init has logged the reason
     new CountDownLatch(1).await();
   }
 }

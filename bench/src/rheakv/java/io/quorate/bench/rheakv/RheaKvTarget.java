@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client under load.
+ * Sends load through one RheaKV client.
  *
  * @param safe whether gets are linearizable
  */
@@ -22,7 +22,7 @@ record RheaKvTarget(RheaKVStore store, boolean safe) implements Target {
   }
 
   @Override
-  public boolean isHit(@Nullable Object answer) {
-    return answer != null;
+  public boolean isHit(@Nullable Object result) {
+    return result != null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * RheaKV, the store of SOFAJRaft, beside Quorate: its example server, and its client with all that
- * is default.
+ * Benchmark adapter for RheaKV, the key-value store of SOFAJRaft. It uses RheaKV's example server
+ * and the client's default settings.
  */
 @NullMarked
 package io.quorate.bench.rheakv;

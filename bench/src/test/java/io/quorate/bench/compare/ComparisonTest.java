@@ -5,43 +5,44 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Row;
+import io.quorate.bench.turns.RowMeasurement;
 import io.quorate.json.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** That the exit code, the table and the JSON say the same, and hide no failure. */
+/** Tests that the exit code, the table and the JSON output agree and report every failure. */
 class ComparisonTest {
   private static final List<Double> HUNDRED = List.of(95.0, 100.0, 105.0);
 
-  private static final Measured KEPT = Rows.ofRates(HUNDRED, HUNDRED);
-  private static final Measured UNCLEAR = Rows.ofRates(List.of(95.0, 80.0, 79.0), HUNDRED);
-  private static final Measured LOST = Rows.ofRates(List.of(79.0, 80.0, 81.0), HUNDRED);
-  private static final Measured HALF =
+  private static final RowMeasurement PASSED = Rows.ofRates(HUNDRED, HUNDRED);
+  private static final RowMeasurement UNCLEAR = Rows.ofRates(List.of(95.0, 80.0, 79.0), HUNDRED);
+  private static final RowMeasurement REGRESSED = Rows.ofRates(List.of(79.0, 80.0, 81.0), HUNDRED);
+  private static final RowMeasurement PARTIAL =
       Rows.broken("n2 has ended:\nits log", List.of(10.0), List.of());
-  private static final Measured NONE = new Measured(Row.GET_1, List.of(), List.of(), "no cluster");
+  private static final RowMeasurement NONE =
+      new RowMeasurement(Row.GET_1, List.of(), List.of(), "no cluster");
 
   @Test
-  void theExitCodeIsThatOfTheWorstRow() {
-    assertEquals(0, of(KEPT).exitCode());
-    assertEquals(0, of(KEPT, UNCLEAR).exitCode());
-    assertEquals(1, of(KEPT, LOST, UNCLEAR).exitCode());
-    assertEquals(3, of(KEPT, HALF).exitCode());
+  void exitCodeReflectsTheWorstRow() {
+    assertEquals(0, of(PASSED).exitCode());
+    assertEquals(0, of(PASSED, UNCLEAR).exitCode());
+    assertEquals(1, of(PASSED, REGRESSED, UNCLEAR).exitCode());
+    assertEquals(3, of(PASSED, PARTIAL).exitCode());
     assertEquals(3, of(NONE).exitCode());
   }
 
   @Test
-  void aLossThatWasMeasuredIsOneWhateverElseFails() {
-    var comparison = of(LOST, HALF);
+  void regressionTakesPrecedenceOverUnmeasuredRows() {
+    var comparison = of(REGRESSED, PARTIAL);
     assertEquals(1, comparison.exitCode());
     assertTrue(comparison.isPartial());
   }
 
   @Test
   void theTableHasBothSidesAndTheirRatio() {
-    var lines = ComparisonText.of(of(LOST)).lines().toList();
+    var lines = ComparisonText.of(of(REGRESSED)).lines().toList();
     assertTrue(lines.get(1).startsWith("put-256  HEAD     80 [79 to 81]"), lines.get(1));
     assertTrue(lines.get(2).strip().startsWith("abc1234  100 [95 to 105]"), lines.get(2));
     assertTrue(lines.get(3).strip().startsWith("ratio    0.800"), lines.get(3));
@@ -49,30 +50,29 @@ class ComparisonTest {
   }
 
   @Test
-  void eachRowThatIsNotKeptIsExplained() {
-    var text = ComparisonText.of(of(KEPT, UNCLEAR, LOST, HALF, NONE));
+  void explainsEveryRowThatDidNotPass() {
+    var text = ComparisonText.of(of(PASSED, UNCLEAR, REGRESSED, PARTIAL, NONE));
     assertTrue(
-        text.contains("Unclear: put-256: the rate is 20.0 % lower, but the spreads overlap.\n"),
+        text.contains("Unclear: put-256: the rate is 20.0 % lower, but the ranges overlap.\n"),
         text);
     assertTrue(text.contains("LOST: put-256: the rate is 20.0 % lower.\n"), text);
-    assertTrue(
-        text.contains("NOT MEASURED: put-256, but for 1 and 0 rounds: n2 has ended:\n"), text);
-    assertTrue(text.contains("NOT MEASURED: get-1, but for 0 and 0 rounds: no cluster\n"), text);
-    assertTrue(text.endsWith("PARTIAL: not everything could be measured.\n"), text);
+    assertTrue(text.contains("NOT MEASURED: put-256, after 1 and 0 rounds: n2 has ended:\n"), text);
+    assertTrue(text.contains("NOT MEASURED: get-1, after 0 and 0 rounds: no cluster\n"), text);
+    assertTrue(text.endsWith("PARTIAL: some rows could not be measured.\n"), text);
   }
 
   @Test
-  void thatNothingIsLostIsSaidOnlyWhenItIsKnown() {
-    assertTrue(ComparisonText.of(of(KEPT)).contains("Nothing is lost"));
-    for (var other : List.of(LOST, HALF, NONE)) {
-      var text = ComparisonText.of(of(KEPT, other));
-      assertTrue(!text.contains("Nothing is lost"), text);
+  void reportsNoRegressionOnlyForACompletePassingRun() {
+    assertTrue(ComparisonText.of(of(PASSED)).contains("No regression"));
+    for (var other : List.of(REGRESSED, PARTIAL, NONE)) {
+      var text = ComparisonText.of(of(PASSED, other));
+      assertTrue(!text.contains("No regression"), text);
     }
   }
 
   @Test
   void theJsonHasAllRoundsAndTheSameVerdicts() {
-    var fields = ComparisonJson.of(of(LOST, HALF)).asMap();
+    var fields = ComparisonJson.of(of(REGRESSED, PARTIAL)).asMap();
     assertEquals(1, fields.get("exit_code"));
     assertEquals(true, fields.get("partial"));
     var results = assertInstanceOf(List.class, fields.get("results"));
@@ -90,7 +90,7 @@ class ComparisonTest {
     return assertInstanceOf(Json.Fields.class, value).asMap();
   }
 
-  private static Comparison of(Measured... rows) {
+  private static Comparison of(RowMeasurement... rows) {
     return new Comparison("abc1234", 10, List.of(rows));
   }
 }

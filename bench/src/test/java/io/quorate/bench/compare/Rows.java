@@ -1,41 +1,42 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Measured;
 import io.quorate.bench.turns.Round;
 import io.quorate.bench.turns.Row;
+import io.quorate.bench.turns.RowMeasurement;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that nobody measured. */
+/** Creates synthetic measurements for tests. */
 final class Rows {
   private Rows() {}
 
-  /** Of rounds with these processor times and these rates. */
-  static Measured of(
+  /** Returns a row whose rounds have the given CPU times and rates. */
+  static RowMeasurement of(
       List<Double> headCpu, List<Double> commitCpu, List<Double> head, List<Double> commit) {
     return row(null, rounds(headCpu, head), rounds(commitCpu, commit));
   }
 
-  static Measured ofRates(List<Double> head, List<Double> commit) {
+  static RowMeasurement ofRates(List<Double> head, List<Double> commit) {
     return of(same(head), same(commit), head, commit);
   }
 
-  static Measured ofCpu(List<Double> head, List<Double> commit) {
+  static RowMeasurement ofCpu(List<Double> head, List<Double> commit) {
     return of(head, commit, same(head), same(commit));
   }
 
-  static Measured broken(String why, List<Double> head, List<Double> commit) {
-    return row(why, rounds(same(head), head), rounds(same(commit), commit));
+  static RowMeasurement broken(String reason, List<Double> head, List<Double> commit) {
+    return row(reason, rounds(same(head), head), rounds(same(commit), commit));
   }
 
   private static List<Double> same(List<Double> others) {
     return Collections.nCopies(others.size(), 1_000.0);
   }
 
-  private static Measured row(@Nullable String failure, List<Round> head, List<Round> commit) {
-    return new Measured(Row.PUT_256, head, commit, failure);
+  private static RowMeasurement row(
+      @Nullable String failure, List<Round> head, List<Round> commit) {
+    return new RowMeasurement(Row.PUT_256, head, commit, failure);
   }
 
   private static List<Round> rounds(List<Double> cpu, List<Double> rates) {

@@ -13,10 +13,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** That wrong arguments are told before an hour is spent on them. */
+/**
+ * Tests the option parsing of {@code bench/peers}, which must reject invalid arguments before a
+ * long run starts.
+ */
 class OptionsTest {
   @Test
-  void withoutArgumentsEverythingIsComparedForLongEnough() {
+  void defaultsToAllPeersAndRows() {
     var options = Options.parse(List.of());
     assertEquals(List.of("etcd", "zookeeper", "redis", "postgresql", "rheakv"), options.peers());
     assertEquals(List.of(ReplicationMode.CONSENSUS), options.modes());
@@ -29,8 +32,8 @@ class OptionsTest {
   }
 
   @Test
-  void listsNameWhatIsCompared(@TempDir Path folder) {
-    var file = folder.resolve("out.json");
+  void parsesCommaSeparatedLists(@TempDir Path directory) {
+    var file = directory.resolve("out.json");
     var options =
         Options.parse(
             List.of(
@@ -55,20 +58,22 @@ class OptionsTest {
   }
 
   @Test
-  void whatMakesNoSenseIsNamed() {
-    assertSays("unknown option: --foo", "--foo", "1");
-    assertSays("there is no peer \"mysql\"; there are etcd,", "--peers", "mysql");
-    assertSays("there is no mode \"raft\"; there are consensus,async,", "--modes", "raft");
-    assertSays("there is no row \"put-7\"; there are put-256,", "--rows", "put-7");
-    assertSays("a list is words with commas between them; found \"etcd,\"", "--peers", "etcd,");
-    assertSays("--rounds is 1 to 1,000; found \"0\"", "--rounds", "0");
-    assertSays("--seconds is 1 to 3,600; found \"\"", "--seconds");
-    assertSays("--warm-up is 0 to 3,600; found \"long\"", "--warm-up", "long");
-    assertSays("--compilers is first or both; found \"second\"", "--compilers", "second");
-    assertSays("--json is a file in a folder that exists; found", "--json", "/nowhere/out.json");
+  void rejectsInvalidArguments() {
+    assertRejected("unknown option: --foo", "--foo", "1");
+    assertRejected("unknown peer \"mysql\"; expected one of etcd,", "--peers", "mysql");
+    assertRejected("unknown mode \"raft\"; expected one of consensus,async,", "--modes", "raft");
+    assertRejected("unknown row \"put-7\"; expected one of put-256,", "--rows", "put-7");
+    assertRejected(
+        "expected a comma-separated list without empty items; got \"etcd,\"", "--peers", "etcd,");
+    assertRejected("--rounds must be between 1 and 1,000; got \"0\"", "--rounds", "0");
+    assertRejected("--seconds must be between 1 and 3,600; got \"\"", "--seconds");
+    assertRejected("--warm-up must be between 0 and 3,600; got \"long\"", "--warm-up", "long");
+    assertRejected("--compilers must be first or both; got \"second\"", "--compilers", "second");
+    assertRejected(
+        "--json must be a file in an existing directory; got", "--json", "/nowhere/out.json");
   }
 
-  private static void assertSays(String expected, String... arguments) {
+  private static void assertRejected(String expected, String... arguments) {
     var failure =
         assertThrows(IllegalArgumentException.class, () -> Options.parse(List.of(arguments)));
     var message = String.valueOf(failure.getMessage());

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** That the table shows medians and hides no failure. */
+/** Tests that the result table shows medians and reports every failure. */
 class ResultTextTest {
   private static final Result COMPARED = compared(0);
 
   @Test
-  void theRatioIsThatOfTheMedians() {
+  void computesTheRatioFromTheMedians() {
     var line = line(COMPARED);
     assertTrue(line.contains("200 [100 to 300]"), line);
     assertTrue(line.contains("105 [90 to 120]"), line);
@@ -32,7 +32,7 @@ class ResultTextTest {
   }
 
   @Test
-  void whatIsMissingIsMarkedAndExplained() {
+  void marksAndExplainsMissingResults() {
     var text =
         ResultText.of(
             List.of(
@@ -41,15 +41,15 @@ class ResultTextTest {
                 new Failed("rheakv", CONSENSUS, Row.PUT_256, "it is not there")));
     assertTrue(text.contains("not offered"), text);
     assertTrue(text.contains("FAILED"), text);
-    assertTrue(text.contains("LEFT OUT: rheakv (consensus): it is not there\n"), text);
+    assertTrue(text.contains("SKIPPED: rheakv (consensus): it is not there\n"), text);
     assertTrue(text.contains("etcd: Put [put-256]\n"), text);
   }
 
   @Test
-  void electionsAreTold() {
+  void reportsElections() {
     assertTrue(ResultText.of(List.of(COMPARED)).contains("had no election"));
     var text = ResultText.of(List.of(COMPARED, compared(2)));
-    assertTrue(text.contains("ELECTIONS OF QUORATE in put-256 with etcd (consensus): 2.\n"), text);
+    assertTrue(text.contains("QUORATE ELECTIONS in put-256 with etcd (consensus): 2.\n"), text);
   }
 
   @Test

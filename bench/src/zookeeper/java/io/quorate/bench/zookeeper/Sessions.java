@@ -9,19 +9,22 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
 
-/** Sessions that are open. For one thread. */
+/** Tracks open ZooKeeper sessions and closes them together. Not thread-safe. */
 final class Sessions implements AutoCloseable {
-  /** Longer than any pause here; the most that the servers allow is 40 s. */
+  /**
+   * The session timeout. It exceeds any pause in the benchmark and is below the servers' maximum of
+   * 40 s.
+   */
   private static final int TIMEOUT_MS = 30_000;
 
   private static final int CONNECT_SECONDS = 10;
 
   private final List<ZooKeeper> all = new ArrayList<>();
 
-  /** Opens one with that server and no other. */
+  /** Opens a session that connects only to the given server. */
   ZooKeeper open(String address) throws IOException, InterruptedException {
     var settings = new ZKClientConfig();
-    // Nobody logs in here.
+    // The benchmark does not use authentication.
     settings.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
     var connected = new CountDownLatch(1);
     Watcher watcher =
@@ -31,7 +34,7 @@ final class Sessions implements AutoCloseable {
     var session = new ZooKeeper(address, TIMEOUT_MS, watcher, settings);
     all.add(session);
     if (!connected.await(CONNECT_SECONDS, TimeUnit.SECONDS)) {
-      throw new IOException("no session with " + address);
+      throw new IOException("timed out opening a session with " + address);
     }
     return session;
   }

@@ -1,8 +1,8 @@
 package io.quorate.bench.zookeeper;
 
 import io.quorate.bench.peers.Jvm;
+import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Place;
 import io.quorate.bench.peers.Servers;
 import io.quorate.bench.turns.Clients;
 import io.quorate.bench.turns.Row;
@@ -19,15 +19,21 @@ import java.util.Optional;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 
-/** ZooKeeper. Ports of a node: 0 for clients, 1 for its peers, 2 for elections. */
+/**
+ * Runs a three-node ZooKeeper ensemble. Each node uses port offset 0 for clients, 1 for peers and 2
+ * for elections.
+ */
 public final class ZooKeeperPeer extends Servers implements Peer {
   private static final int SESSIONS = 16;
-  private static final int ANSWER_MS = 2_000;
+  private static final int TIMEOUT_MS = 2_000;
 
-  /** All keys of the load are below it. */
+  /** The parent znode of all benchmark keys. */
   private static final String PARENT = "/bench";
 
-  /** The heap is that of zkServer.sh. The rest only silences the JVM and the log. */
+  /**
+   * The JVM flags of the servers. The heap size matches {@code zkServer.sh}, and the other flags
+   * only suppress warnings and logging.
+   */
   private static final List<String> FLAGS =
       List.of(
           "-Xmx1000m",
@@ -37,8 +43,8 @@ public final class ZooKeeperPeer extends Servers implements Peer {
 
   private static final String MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
-  /** The leader first, once there is one. */
-  private List<Place> places = List.of();
+  /** The nodes, with the leader first once it is known. */
+  private List<NodeLocation> locations = List.of();
 
   @Override
   public String name() {
@@ -47,43 +53,44 @@ public final class ZooKeeperPeer extends Servers implements Peer {
 
   @Override
   public Optional<String> meaning(Row row) {
-    var what =
+    var description =
         switch (row.work()) {
           case PUT -> "setData at all servers";
           case GET -> "sync and getData at all servers";
-          case GET_LEASE -> "sync and getData at all servers, there are no reads by lease";
+          case GET_LEASE -> "sync and getData at all servers (ZooKeeper has no lease reads)";
           case GET_FOLLOWER -> "sync and getData at the followers";
           case GET_EVENTUAL -> "getData at the followers";
         };
-    return Optional.of("%s; sessions: %d".formatted(what, row.connections(SESSIONS)));
+    return Optional.of("%s; sessions: %d".formatted(description, row.connections(SESSIONS)));
   }
 
   @Override
-  public void start(Path folder) throws IOException {
-    places = Place.three(folder);
-    for (var number = 1; number <= places.size(); number++) start(number);
+  public void start(Path directory) throws IOException {
+    locations = NodeLocation.allocateThree(directory);
+    for (var number = 1; number <= locations.size(); number++) start(number);
     await("ZooKeeper has a leader", this::hasLeader);
     try (var sessions = new Sessions()) {
-      await("ZooKeeper takes writes", () -> createParent(sessions));
+      await("ZooKeeper accepts writes", () -> createParent(sessions));
     }
   }
 
   private void start(int number) throws IOException {
-    var place = places.get(number - 1);
-    var data = Files.createDirectories(place.folder().resolve("data"));
+    var location = locations.get(number - 1);
+    var data = Files.createDirectories(location.directory().resolve("data"));
     Files.writeString(data.resolve("myid"), Integer.toString(number));
-    var settings = place.folder().resolve("zoo.cfg");
-    Files.writeString(settings, settings(place, data));
+    var settings = location.directory().resolve("zoo.cfg");
+    Files.writeString(settings, settings(location, data));
     var command = new ArrayList<>(Jvm.command(this, FLAGS));
     command.addAll(List.of(MAIN, settings.toString()));
-    launch(command, place.folder());
+    launch(command, location.directory());
   }
 
   /**
-   * The times are those of the sample configuration, and forceSync is the default. Without {@code
-   * maxClientCnxns} one address may have 60 connections.
+   * Returns a node's {@code zoo.cfg}. The timing values come from the sample configuration, and
+   * {@code forceSync} has its default value. {@code maxClientCnxns=0} lifts the limit of 60
+   * connections per address.
    */
-  private String settings(Place place, Path data) {
+  private String settings(NodeLocation location, Path data) {
     var settings = new StringBuilder();
     settings.append(
         """
@@ -97,37 +104,37 @@ public final class ZooKeeperPeer extends Servers implements Peer {
         clientPortAddress=%s
         clientPort=%d
         """
-            .formatted(data, Place.HOST, place.port()));
-    for (var number = 1; number <= places.size(); number++) {
-      var member = places.get(number - 1);
+            .formatted(data, NodeLocation.HOST, location.port()));
+    for (var number = 1; number <= locations.size(); number++) {
+      var member = locations.get(number - 1);
       settings.append("server.%d=%s:%d\n".formatted(number, member.address(1), member.port() + 2));
     }
     return settings.toString();
   }
 
   private boolean hasLeader() throws IOException {
-    for (var place : places) {
-      if (!leads(place)) continue;
-      var ordered = new ArrayList<>(places);
-      ordered.remove(place);
-      ordered.addFirst(place);
-      places = List.copyOf(ordered);
+    for (var location : locations) {
+      if (!isLeader(location)) continue;
+      var ordered = new ArrayList<>(locations);
+      ordered.remove(location);
+      ordered.addFirst(location);
+      locations = List.copyOf(ordered);
       return true;
     }
     return false;
   }
 
-  private static boolean leads(Place place) throws IOException {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), place.port())) {
-      socket.setSoTimeout(ANSWER_MS);
+  private static boolean isLeader(NodeLocation location) throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), location.port())) {
+      socket.setSoTimeout(TIMEOUT_MS);
       socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
-      var said = socket.getInputStream().readAllBytes();
-      return new String(said, StandardCharsets.US_ASCII).contains("Mode: leader");
+      var response = socket.getInputStream().readAllBytes();
+      return new String(response, StandardCharsets.US_ASCII).contains("Mode: leader");
     }
   }
 
   private boolean createParent(Sessions sessions) throws Exception {
-    var session = sessions.open(places.getFirst().address(0));
+    var session = sessions.open(locations.getFirst().address(0));
     var _ = session.create(PARENT, new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     return true;
   }
@@ -137,12 +144,15 @@ public final class ZooKeeperPeer extends Servers implements Peer {
     return Jvm.version(this, "zookeeper");
   }
 
-  /** The first session is with the leader, or with a follower where that is asked for. */
+  /**
+   * Opens the sessions for a row. The first session connects to the leader, unless the row reads
+   * from followers.
+   */
   @Override
   public Clients clients(Row row) throws IOException, InterruptedException {
     var work = row.work();
     var followers = work == Work.GET_FOLLOWER || work == Work.GET_EVENTUAL;
-    var used = followers ? places.subList(1, places.size()) : places;
+    var used = followers ? locations.subList(1, locations.size()) : locations;
     var sessions = new Sessions();
     var targets = new ArrayList<ZooKeeperTarget>();
     for (var i = 0; i < row.connections(SESSIONS); i++) {

@@ -12,61 +12,62 @@ import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session under load.
+ * Sends load over one ZooKeeper session.
  *
- * @param synced whether a get is preceded by a sync, which lets the server catch up with the leader
+ * @param synced whether each get is preceded by a sync, which makes the server catch up with the
+ *     leader
  */
 record ZooKeeperTarget(ZooKeeper session, boolean synced) implements Target {
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
     var path = path(key);
-    var answer = new CompletableFuture<Object>();
+    var future = new CompletableFuture<Object>();
     session.setData(
         path,
         value,
         -1,
         (code, _, _, _) -> {
-          if (code == Code.NONODE.intValue()) create(path, value, answer);
-          else complete(answer, code, path);
+          if (code == Code.NONODE.intValue()) create(path, value, future);
+          else complete(future, code, path);
         },
         null);
-    return answer;
+    return future;
   }
 
-  /** The first put of a key. */
-  private void create(String path, byte[] value, CompletableFuture<Object> answer) {
+  /** Creates the znode on the first put of a key. */
+  private void create(String path, byte[] value, CompletableFuture<Object> future) {
     session.create(
         path,
         value,
         Ids.OPEN_ACL_UNSAFE,
         CreateMode.PERSISTENT,
-        (code, _, _, _) -> complete(answer, code, path),
+        (code, _, _, _) -> complete(future, code, path),
         null);
   }
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
     var path = path(key);
-    var answer = new CompletableFuture<Object>();
-    // Both are sent at once: a session is served in order.
+    var future = new CompletableFuture<Object>();
+    // Pipeline the sync and the read; a session's requests are processed in order.
     if (synced) {
       session.sync(
           path,
           (code, _, _) -> {
-            if (code != Code.OK.intValue()) complete(answer, code, path);
+            if (code != Code.OK.intValue()) complete(future, code, path);
           },
           null);
     }
-    session.getData(path, false, (code, _, _, data, _) -> complete(answer, code, data), null);
-    return answer;
+    session.getData(path, false, (code, _, _, data, _) -> complete(future, code, data), null);
+    return future;
   }
 
   private static void complete(
-      CompletableFuture<Object> answer, int code, @Nullable Object result) {
+      CompletableFuture<Object> future, int code, @Nullable Object result) {
     if (code == Code.OK.intValue() && result != null) {
-      answer.complete(result);
+      future.complete(result);
     } else {
-      answer.completeExceptionally(KeeperException.create(Code.get(code)));
+      future.completeExceptionally(KeeperException.create(Code.get(code)));
     }
   }
 

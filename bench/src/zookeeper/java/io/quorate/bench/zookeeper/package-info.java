@@ -1,4 +1,7 @@
-/** ZooKeeper beside Quorate, from the jars of its release; its keys are nodes below one. */
+/**
+ * Benchmark adapter for ZooKeeper, run from its release jars. Each key is a znode under a common
+ * parent.
+ */
 @NullMarked
 package io.quorate.bench.zookeeper;
 

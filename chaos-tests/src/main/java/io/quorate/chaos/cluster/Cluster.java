@@ -14,34 +14,42 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A cluster of real server processes on this machine. Normally used through {@link
- * ClusterBuilder#run}, which starts it, checks it in the end and keeps its folder when that fails.
+ * A cluster of real server processes on this machine. Tests normally use it through {@link
+ * ClusterBuilder#run}, which starts the cluster, checks it after the test, and keeps its directory
+ * on failure.
  */
 public final class Cluster implements AutoCloseable {
-  /** For what must happen soon, on a machine that may be slow. */
-  public static final Duration SOON = Duration.ofSeconds(60);
+  /** The default timeout for expected events. It is generous because the machine may be slow. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final Path folder;
+  private final Path directory;
   private final List<ClusterNode> nodes;
-  private final boolean replicas;
+  private final boolean primaryReplica;
   private final List<Pattern> allowedErrors;
   private volatile QuorateClient client;
-  private final StatusBoard board;
+  private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
 
   /**
-   * @param replicas the first node is the primary of the others
+   * Creates a cluster without starting its nodes.
+   *
+   * @param primaryReplica whether the cluster uses primary-replica mode, with the first node as the
+   *     primary
    */
-  Cluster(Path folder, List<ClusterNode> nodes, boolean replicas, List<Pattern> allowedErrors) {
-    this.replicas = replicas;
-    this.folder = folder;
+  Cluster(
+      Path directory,
+      List<ClusterNode> nodes,
+      boolean primaryReplica,
+      List<Pattern> allowedErrors) {
+    this.primaryReplica = primaryReplica;
+    this.directory = directory;
     this.nodes = List.copyOf(nodes);
     this.allowedErrors = List.copyOf(allowedErrors);
-    this.client = ownClient();
-    this.board = new StatusBoard(this::client, this.nodes);
+    this.client = newClient();
+    this.poller = new StatusPoller(this::client, this.nodes);
   }
 
-  private QuorateClient ownClient() {
+  private QuorateClient newClient() {
     return clientBuilder().clientName("chaos").build();
   }
 
@@ -49,15 +57,15 @@ public final class Cluster implements AutoCloseable {
     return new ClusterBuilder(name);
   }
 
-  public Path folder() {
-    return folder;
+  public Path directory() {
+    return directory;
   }
 
   public List<ClusterNode> nodes() {
     return nodes;
   }
 
-  /** Counted from 1, as its name {@code n1}. */
+  /** Returns a node by its 1-based number; node 1 is named {@code n1}. */
   public ClusterNode node(int number) {
     return nodes.get(number - 1);
   }
@@ -69,55 +77,58 @@ public final class Cluster implements AutoCloseable {
         .orElseThrow(() -> new IllegalArgumentException("no node " + name + " in " + nodes));
   }
 
-  /** An ordinary client that knows all nodes, with the default time-out; do not close it. */
+  /**
+   * Returns a shared client with all nodes as endpoints and the default timeout. The caller must
+   * not close it.
+   */
   public QuorateClient client() {
     return client;
   }
 
   /**
-   * Takes another {@link #client}, which has met none of the nodes: after they were founded anew,
-   * or moved.
+   * Replaces {@link #client} with a new client that has no cached cluster state. Needed after the
+   * cluster was bootstrapped again or its nodes changed addresses.
    */
-  public Cluster metAnew() {
+  public Cluster recreateClient() {
     client.close();
-    client = ownClient();
+    client = newClient();
     return this;
   }
 
-  /** For a client of one's own. */
+  /** Returns a builder for a separate client, with all nodes as endpoints. */
   public QuorateClientBuilder clientBuilder() {
     return QuorateClient.builder().endpoints(nodes.stream().map(ClusterNode::address).toList());
   }
 
-  /** What the nodes that answer say of themselves. */
+  /** Returns the local status of each node that responds. */
   public Map<ClusterNode, NodeStatus> status() {
-    return board.look();
+    return poller.poll();
   }
 
-  /** What {@code node} says of itself; waits for an answer. */
+  /** Returns the local status of {@code node}, blocking until the node responds. */
   public NodeStatus status(ClusterNode node) {
     return Await.value(
-        node + " answers", SOON, () -> Optional.ofNullable(status().get(node)), this::describe);
+        node + " responds", TIMEOUT, () -> Optional.ofNullable(status().get(node)), this::describe);
   }
 
-  /** One line on every node. */
+  /** Returns a one-line summary of the status of all nodes. */
   public String describe() {
-    return board.describe();
+    return poller.describe();
   }
 
-  /** The node that leads and is ready to; waits for it. */
+  /** Returns the leader, blocking until one is elected and ready. */
   public ClusterNode leader() {
-    return Await.value("there is a leader", SOON, this::readyLeader, this::describe);
+    return Await.value("there is a leader", TIMEOUT, this::readyLeader, this::describe);
   }
 
-  /** All but the leader, those that are down too. */
+  /** Returns all nodes except the leader, including nodes that are down. */
   public List<ClusterNode> followers() {
     var leader = leader();
     return nodes.stream().filter(node -> node != leader).toList();
   }
 
-  /** The nodes that are up and no witnesses. */
-  public List<ClusterNode> withData() {
+  /** Returns the nodes that are up, excluding witnesses. */
+  public List<ClusterNode> dataNodes() {
     var status = status();
     return nodes.stream()
         .filter(ClusterNode::isUp)
@@ -125,62 +136,69 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
-  /** The ready leader of the highest term that any node knows, if it answers. */
+  /**
+   * Returns the ready leader of the highest term that any node reports, or empty if no such leader
+   * responds.
+   */
   public Optional<ClusterNode> readyLeader() {
     var status = status();
     var term = status.values().stream().mapToLong(NodeStatus::term).max().orElse(0);
     return status.entrySet().stream()
-        .filter(each -> each.getValue().role().equals("leader") && each.getValue().leaderReady())
-        .filter(each -> each.getValue().term() == term)
+        .filter(entry -> entry.getValue().role().equals("leader") && entry.getValue().leaderReady())
+        .filter(entry -> entry.getValue().term() == term)
         .map(Map.Entry::getKey)
         .findFirst();
   }
 
-  /** Waits until a write is acknowledged. */
-  public void awaitWritable(Duration deadline) {
+  /** Blocks until the cluster acknowledges a write. */
+  public void awaitWritable(Duration timeout) {
     Await.until(
         "a write is acknowledged",
-        deadline,
+        timeout,
         () -> {
-          failIfEnded();
+          failIfExited();
           client.kv().withTimeout(Duration.ofSeconds(2)).put("chaos/ready", "yes");
           return true;
         },
         this::describe);
   }
 
-  /** Waits until every node that runs serves as a voter, or as the primary or a replica of it. */
+  /**
+   * Blocks until every running node serves as a voter or, in primary-replica mode, as the primary
+   * or a replica.
+   */
   public void awaitAllServing() {
-    awaitAllServing(SOON);
+    awaitAllServing(TIMEOUT);
   }
 
-  public void awaitAllServing(Duration deadline) {
+  public void awaitAllServing(Duration timeout) {
     Await.until(
-        "all nodes serve",
-        deadline,
+        "all nodes are serving",
+        timeout,
         () -> {
-          failIfEnded();
+          failIfExited();
           var status = status();
-          var elects = status.values().stream().allMatch(NodeStatus::voter);
-          return (!replicas || elects || isRuleInForce())
+          var allVoters = status.values().stream().allMatch(NodeStatus::voter);
+          return (!primaryReplica || allVoters || isInSyncSetComplete())
               && nodes.stream()
                   .filter(ClusterNode::isUp)
-                  .allMatch(node -> status.containsKey(node) && serves(status.get(node)));
+                  .allMatch(node -> status.containsKey(node) && isServing(status.get(node)));
         },
         this::describe);
   }
 
-  private boolean isRuleInForce() {
-    var rule = client.admin().status().replication();
-    return rule.filter(now -> now.members() == now.wanted()).isPresent();
+  private boolean isInSyncSetComplete() {
+    var replication = client.admin().status().replication();
+    return replication.filter(now -> now.members() == now.wanted()).isPresent();
   }
 
-  private boolean serves(NodeStatus status) {
-    return (replicas || status.voter()) && status.state().equals("running");
+  private boolean isServing(NodeStatus status) {
+    return (primaryReplica || status.voter()) && status.state().equals("running");
   }
 
-  // A node that could not start says why in its log: no reason to wait any longer.
-  private void failIfEnded() {
+  // Fails fast if a node could not start, since waiting would not help. The node's log has the
+  // reason.
+  private void failIfExited() {
     for (var node : nodes) {
       if (List.of("exited with 1", "exited with 2").contains(node.processState())) {
         throw new AssertionError(node + " " + node.processState() + ":\n" + node.log().tail(20));
@@ -189,25 +207,25 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Waits until all nodes that run have applied the same entries, and compares their digests.
+   * Blocks until all running nodes have applied the same entries, and compares their state digests.
    *
-   * @throws AssertionError when they differ, or have not caught up in a minute
+   * @throws AssertionError if the digests differ, or if the nodes do not catch up within a minute
    */
   public void awaitEqualDigests() {
     Await.until(
-        "all nodes have applied the same and their digests are equal",
-        SOON,
+        "all nodes have applied the same entries and have equal digests",
+        TIMEOUT,
         () -> {
           var data = new HashMap<>(status());
           data.values().removeIf(status -> status.role().equals("witness"));
-          return new Digests<>(data, withData()).areEqual();
+          return new Digests<>(data, dataNodes()).areEqual();
         },
         this::describe);
   }
 
   /**
-   * What must hold after every test: equal digests, no error in any log, no view or thread that is
-   * left over.
+   * Checks the invariants that must hold after every test: equal state digests, no unexpected
+   * errors in the logs, and no leaked views or threads.
    */
   public void check() {
     awaitAllServing();
@@ -218,12 +236,15 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Done when the processes have ended and their folders are still there. */
+  /**
+   * Registers an action to run after the processes have exited and before their directories are
+   * deleted.
+   */
   public void onClose(Runnable cleanup) {
     cleanups.add(cleanup);
   }
 
-  /** Ends all processes, whatever their state. */
+  /** Kills all server processes, whatever their state. */
   @Override
   public void close() {
     client.close();

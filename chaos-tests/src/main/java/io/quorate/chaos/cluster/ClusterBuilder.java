@@ -15,31 +15,34 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what a {@link Cluster} shall be, and runs tests on it. */
+/** Configures and starts a {@link Cluster}, and runs tests against it. */
 public final class ClusterBuilder {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
-  private static final int TAIL = 40;
+  private static final int TAIL_LINES = 40;
 
   private final String name;
   private int nodes = 3;
-  private int later;
-  private boolean replicas;
+  private int laterNodes;
+  private boolean primaryReplica;
   private String preset = "ci";
   private String heap = "256m";
   private List<String> jvm = List.of();
   private Site site = Site.LOOPBACK;
   private final Map<String, String> settings = new LinkedHashMap<>();
 
-  /** From the first on: what Ratis makes of a full sync that ends because the node stops. */
+  /**
+   * Patterns of log errors that do not fail a test. The default entry matches the error that Ratis
+   * logs when a shutdown interrupts a full sync.
+   */
   private final List<Pattern> allowedErrors =
       new ArrayList<>(List.of(Pattern.compile("InstallSnapshot.* shutting down")));
 
   private UnaryOperator<Map<String, String>> environment = node -> node;
   private Body preparation = cluster -> {};
-  private @Nullable Path folder;
+  private @Nullable Path directory;
   private ServerProgram program = ServerProgram.RELEASED;
 
-  /** What is done with the cluster. */
+  /** Test code that runs against a cluster. */
   @FunctionalInterface
   public interface Body {
     void on(Cluster cluster) throws Exception;
@@ -47,43 +50,47 @@ public final class ClusterBuilder {
 
   ClusterBuilder(String name) {
     this.name = name;
-    // The file that is given up on a full disk would be most of what a test writes.
+    // At its default size, the ballast file would account for most of a test's disk writes.
     settings.put("disk.ballast_bytes", "1MiB");
-    // What a scan left behind whose client was cut off is waited for at the end of a test.
+    // The leak check after a test has to wait until the views of abandoned scans expire.
     settings.put("reads.pinned_rest", "10s");
-    // Where nodes start again and again it would only keep the processors busy.
+    // Nodes restart often in these tests, so the warm-up would only waste CPU time.
     settings.put("election.warm_up", "false");
   }
 
-  /** The initial voters, 3 unless said otherwise. */
+  /** Sets the number of initial voters. The default is 3. */
   public ClusterBuilder nodes(int count) {
     nodes = count;
     return this;
   }
 
-  /** Further nodes that are not started, nor among the initial members. */
+  /** Sets the number of extra nodes, which are neither started nor listed as initial members. */
   public ClusterBuilder laterNodes(int count) {
-    later = count;
+    laterNodes = count;
     return this;
   }
 
   /**
-   * The first node is the primary, the others are its replicas; all are started.
+   * Selects primary-replica mode. The first node is the primary and the other nodes are its
+   * replicas; all of them are started.
    *
-   * @param mode async, semi-sync or sync
+   * @param mode the replication mode: async, semi-sync or sync
    */
   public ClusterBuilder primary(String mode) {
-    replicas = true;
+    primaryReplica = true;
     return set("replication.mode", mode);
   }
 
-  /** {@code ci}, with patient time-outs, unless said otherwise; {@code lan} where they matter. */
+  /**
+   * Sets the configuration preset. The default is {@code ci}, which has long timeouts; use {@code
+   * lan} if timing matters to the test.
+   */
   public ClusterBuilder preset(String value) {
     preset = value;
     return this;
   }
 
-  /** Any key of the configuration. */
+  /** Sets a configuration key on all nodes. */
   public ClusterBuilder set(String key, String value) {
     settings.put(key, value);
     return this;
@@ -94,93 +101,102 @@ public final class ClusterBuilder {
     return this;
   }
 
-  /** Further flags of the nodes' JVMs, which win over those that they have anyhow. */
+  /** Sets extra JVM flags for the nodes. These flags override the default flags. */
   public ClusterBuilder jvm(List<String> flags) {
     jvm = List.copyOf(flags);
     return this;
   }
 
-  public ClusterBuilder site(Site where) {
-    site = where;
+  public ClusterBuilder site(Site value) {
+    site = value;
     return this;
   }
 
-  /** Variables of the processes, from a map that has {@code NODE}, the node's name. */
+  /**
+   * Sets a function that returns the environment variables of a node's process. Its input maps
+   * {@code NODE} to the node's name.
+   */
   public ClusterBuilder environment(UnaryOperator<Map<String, String>> variables) {
     environment = variables;
     return this;
   }
 
-  /** Where everything of this cluster is kept, also when all goes well; it must be empty. */
-  public ClusterBuilder in(Path where) {
-    folder = where;
+  /**
+   * Sets the directory for all files of the cluster, instead of a generated one. The directory must
+   * be empty.
+   */
+  public ClusterBuilder in(Path path) {
+    directory = path;
     return this;
   }
 
-  /** What the nodes run, if not the server itself. */
+  /** Sets the program that the nodes run instead of the standard server. */
   public ClusterBuilder program(ServerProgram other) {
     program = other;
     return this;
   }
 
   /**
-   * Errors that this test provokes: lines in which one of {@code regex} is found are no failure.
+   * Allows errors that the test provokes. A log line that contains a match of one of the patterns
+   * does not fail the test.
    */
   public ClusterBuilder allowErrors(String... regex) {
-    for (var each : regex) {
-      allowedErrors.add(Pattern.compile(each));
+    for (var pattern : regex) {
+      allowedErrors.add(Pattern.compile(pattern));
     }
     return this;
   }
 
-  /** Done once the folders of the nodes are there and before the first of them starts. */
-  public ClusterBuilder beforeStart(Body what) {
-    preparation = what;
+  /**
+   * Sets an action to run after the node directories are created and before the first node starts.
+   */
+  public ClusterBuilder beforeStart(Body action) {
+    preparation = action;
     return this;
   }
 
-  /** The cluster, with nothing started. */
+  /** Creates the cluster without starting any node. */
   public Cluster build() {
-    var folder = folder();
-    var places = new ArrayList<Site.Place>();
+    var directory = directory();
+    var locations = new ArrayList<Site.Location>();
     var members = new ArrayList<String>();
-    for (var number = 1; number <= nodes + later; number++) {
-      var place = site.place(number);
-      places.add(place);
-      if (number <= (replicas ? 1 : nodes)) {
-        members.add("n%d=%s:%d".formatted(number, place.host(), place.basePort()));
+    for (var number = 1; number <= nodes + laterNodes; number++) {
+      var location = site.allocate(number);
+      locations.add(location);
+      if (number <= (primaryReplica ? 1 : nodes)) {
+        members.add("n%d=%s:%d".formatted(number, location.host(), location.basePort()));
       }
     }
     var all = new ArrayList<ClusterNode>();
-    for (var number = 1; number <= places.size(); number++) {
-      all.add(node("n" + number, folder, places.get(number - 1), String.join(", ", members)));
+    for (var number = 1; number <= locations.size(); number++) {
+      all.add(node("n" + number, directory, locations.get(number - 1), String.join(", ", members)));
     }
-    return new Cluster(folder, all, replicas, allowedErrors);
+    return new Cluster(directory, all, primaryReplica, allowedErrors);
   }
 
-  private Path folder() {
-    return folder != null
-        ? folder.toAbsolutePath()
+  private Path directory() {
+    return directory != null
+        ? directory.toAbsolutePath()
         : BASE.resolve(name + "-" + ProcessHandle.current().pid() + "-" + System.nanoTime());
   }
 
-  private ClusterNode node(String node, Path folder, Site.Place place, String members) {
-    var files = new NodeFiles(folder.resolve(node));
-    files.create(node, place, members, preset);
-    var ours = new LinkedHashMap<>(settings);
+  private ClusterNode node(String node, Path directory, Site.Location location, String members) {
+    var files = new NodeFiles(directory.resolve(node));
+    files.create(node, location, members, preset);
+    var nodeSettings = new LinkedHashMap<>(settings);
     if (!site.equals(Site.LOOPBACK)) {
-      ours.put("insecure", "true");
+      nodeSettings.put("insecure", "true");
     }
     var variables = new HashMap<>(environment.apply(new HashMap<>(Map.of("NODE", node))));
     variables.remove("NODE");
     return new ClusterNode(
         node,
-        place,
+        location,
         files,
-        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(ours), variables));
+        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables));
   }
 
-  /** The cluster, started and writable. */
+  /** Creates and starts the cluster, and blocks until it accepts writes. */
   public Cluster start() {
     var cluster = build();
     try {
@@ -202,8 +218,8 @@ public final class ClusterBuilder {
   }
 
   /**
-   * Starts a cluster, does {@code body}, makes {@link Cluster#check} and stops. When anything fails
-   * the ends of the logs are printed and the folder is kept.
+   * Starts a cluster, runs {@code body}, calls {@link Cluster#check} and stops the cluster. On
+   * failure, prints the tail of each log and keeps the cluster's directory.
    */
   public void run(Body body) throws Exception {
     var begin = System.nanoTime();
@@ -219,25 +235,25 @@ public final class ClusterBuilder {
     Report.line("%s: done after %d s", name, (System.nanoTime() - begin) / 1_000_000_000);
   }
 
-  /** Stops the cluster and deletes its folder. */
+  /** Stops the cluster and deletes its directory. */
   public static void discard(Cluster cluster) {
     cluster.close();
     try {
-      DurableFiles.deleteTree(cluster.folder());
+      DurableFiles.deleteTree(cluster.directory());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Tells what can be told of a failure, and stops the cluster. */
+  /** Prints diagnostics for a failure and stops the cluster. */
   public static void fail(Cluster cluster, Throwable failure) {
     Report.line("FAILED: %s", failure);
     Report.line("state: %s", cluster.describe());
     for (var node : cluster.nodes()) {
       Report.line("last lines of %s (%s):", node, node.log().path());
-      System.out.println(node.log().tail(TAIL));
+      System.out.println(node.log().tail(TAIL_LINES));
     }
-    // Into their logs, which are kept: a node that hangs shows where.
+    // Thread dumps go to the node logs, which are kept, and show where a hung node is blocked.
     cluster.nodes().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
     cluster.close();
   }

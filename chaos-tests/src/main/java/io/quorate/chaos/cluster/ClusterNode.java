@@ -15,24 +15,27 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One node: a folder, a place, and a process when it runs. For one thread at a time. */
+/**
+ * One node of a test cluster: its directory, its network location and, while it runs, its process.
+ * Not thread-safe.
+ */
 public final class ClusterNode {
-  private static final Duration STOP = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final String name;
   private final NodeFiles files;
   private final Launch launch;
-  private volatile Site.Place place;
+  private volatile Site.Location location;
   private volatile ServerProgram program;
   private volatile DirectNode direct;
 
-  /** What a dump of the threads of a JVM ends with. */
+  /** The text that marks the end of a JVM thread dump. */
   private static final String END_OF_DUMP = "JNI global refs";
 
   private volatile @Nullable ServerProcess process;
   private volatile boolean paused;
 
-  /** How its process is started. */
+  /** The parameters for starting the node's process. */
   record Launch(
       ServerProgram program,
       String heap,
@@ -40,9 +43,9 @@ public final class ClusterNode {
       Map<String, String> settings,
       Map<String, String> environment) {}
 
-  ClusterNode(String name, Site.Place place, NodeFiles files, Launch launch) {
+  ClusterNode(String name, Site.Location location, NodeFiles files, Launch launch) {
     this.name = name;
-    this.place = place;
+    this.location = location;
     this.program = launch.program();
     this.files = files;
     this.launch = launch;
@@ -53,26 +56,29 @@ public final class ClusterNode {
     return name;
   }
 
-  /** gRPC, {@code host:port}. */
+  /** Returns the gRPC address as {@code host:port}. */
   public String address() {
-    return place.host() + ":" + place.basePort();
+    return location.host() + ":" + location.basePort();
   }
 
-  /** HTTP, {@code host:port}. */
+  /** Returns the HTTP address as {@code host:port}. */
   public String http() {
-    return place.host() + ":" + (place.basePort() + 2);
+    return location.host() + ":" + (location.basePort() + 2);
   }
 
-  /** TCP, of gRPC. */
+  /** Returns the TCP port of the gRPC server. */
   public int port() {
-    return place.basePort();
+    return location.basePort();
   }
 
   public Path data() {
     return files.data();
   }
 
-  /** What it keeps of its group: log, state, transfers. */
+  /**
+   * Returns the directory of the node's replication group, which holds the log, the state and
+   * incoming transfers.
+   */
   public Path group() {
     try (var groups = Files.list(data().resolve("groups"))) {
       return groups.findFirst().orElseThrow();
@@ -85,24 +91,24 @@ public final class ClusterNode {
     return files.log();
   }
 
-  /** Calls that this node answers, or nobody. */
+  /** Returns a client that sends requests to this node only. */
   public DirectNode direct() {
     return direct;
   }
 
   /**
-   * Starts the process and returns at once.
+   * Starts the process without waiting for it to be ready.
    *
-   * @param settings of this run, {@code key=value}; they win over all others
+   * @param settings {@code key=value} settings for this run only, which override all other settings
    */
   public void start(String... settings) {
     if (isRunning()) {
-      throw new IllegalStateException(name + " runs already");
+      throw new IllegalStateException(name + " is already running");
     }
-    var command = new ArrayList<>(place.prefix());
+    var command = new ArrayList<>(location.prefix());
     command.addAll(ServerJar.command(launch.heap(), launch.jvm(), program));
     command.addAll(List.of("--config", files.config().toString()));
-    command.addAll(List.of("--set", "listen.base_port=" + place.basePort()));
+    command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
     launch.settings().forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
     for (var setting : settings) {
       command.addAll(List.of("--set", setting));
@@ -111,78 +117,81 @@ public final class ClusterNode {
     paused = false;
   }
 
-  /** SIGKILL. */
+  /** Kills the process with SIGKILL. */
   public void kill() {
     running().kill();
     paused = false;
   }
 
-  /** SIGTERM, and waits for the end. */
+  /** Sends SIGTERM and blocks until the process exits. */
   public void terminate() {
     running().signal("TERM");
-    running().awaitExit(STOP);
+    running().awaitExit(STOP_TIMEOUT);
   }
 
-  /** SIGSTOP: alive, but silent. */
+  /** Pauses the process with SIGSTOP, which leaves it alive but unresponsive. */
   public void pause() {
     running().signal("STOP");
     paused = true;
   }
 
-  /** SIGCONT. */
+  /** Resumes the paused process with SIGCONT. */
   public void resume() {
     running().signal("CONT");
     paused = false;
   }
 
-  /** From its next start on. */
-  public void runs(ServerProgram other) {
+  /** Sets the program that the node runs from its next start. */
+  public void setProgram(ServerProgram other) {
     program = other;
   }
 
-  /** Gives it other ports from its next start on; it must not run. */
+  /** Assigns new ports, which take effect at the next start. The node must be stopped. */
   public void move() {
     requireStopped();
     direct.close();
-    place = new Site.Place(place.host(), Ports.block(), place.prefix());
+    location = new Site.Location(location.host(), Ports.block(), location.prefix());
     direct = new DirectNode(address());
   }
 
-  /** Exchanges its data folder with that of {@code other}; neither may run. */
+  /** Swaps the data directories of this node and {@code other}. Both nodes must be stopped. */
   public void swapData(ClusterNode other) {
     requireStopped();
     other.requireStopped();
-    var aside = files.folder().resolve("swapped");
+    var temporary = files.directory().resolve("swapped");
     try {
-      Files.move(data(), aside);
+      Files.move(data(), temporary);
       Files.move(other.data(), data());
-      Files.move(aside, other.data());
+      Files.move(temporary, other.data());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Deletes all that the node has; it must not run. It is then as if it had never run. */
+  /** Deletes all of the node's data, as if it had never been started. The node must be stopped. */
   public void wipe() {
     empty(files.data());
     process = null;
   }
 
-  /** Deletes its state, and leaves its identity, votes and log; it must not run. */
+  /**
+   * Deletes the state machine's data but keeps the node's identity, votes and log. The node must be
+   * stopped.
+   */
   public void wipeState() {
     empty(group().resolve("state"));
   }
 
   private void requireStopped() {
     if (isRunning()) {
-      throw new IllegalStateException(name + " still runs");
+      throw new IllegalStateException(name + " is still running; stop it first");
     }
   }
 
-  private void empty(Path folder) {
+  private void empty(Path directory) {
     requireStopped();
     try {
-      Directories.empty(folder);
+      Directories.empty(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -197,30 +206,27 @@ public final class ClusterNode {
     return paused;
   }
 
-  /** Running and not frozen: it should answer. */
+  /** Returns whether the process is running and not paused, and should therefore respond. */
   public boolean isUp() {
     return isRunning() && !paused;
   }
 
-  /** Waits for the process to end by itself and answers its exit code. */
-  public int awaitExit(Duration deadline) {
-    return running().awaitExit(deadline);
+  /** Blocks until the process exits on its own, and returns its exit code. */
+  public int awaitExit(Duration timeout) {
+    return running().awaitExit(timeout);
   }
 
-  /** Waits until its log has {@code text}. */
-  public void awaitLogged(String text, Duration deadline) {
+  /** Blocks until the node's log contains {@code text}. */
+  public void awaitLogged(String text, Duration timeout) {
     Await.until(
-        name + " logs \"" + text + "\"",
-        deadline,
-        () -> log().contains(text),
-        () -> log().tail(10));
+        name + " logs \"" + text + "\"", timeout, () -> log().contains(text), () -> log().tail(10));
   }
 
   public long pid() {
     return running().pid();
   }
 
-  /** Has the JVM append what each of its threads does to the log; gives it a few seconds. */
+  /** Makes the JVM append a thread dump to the node's log, and waits up to five seconds for it. */
   void dumpThreads() {
     var before = log().count(END_OF_DUMP);
     running().signal("QUIT");

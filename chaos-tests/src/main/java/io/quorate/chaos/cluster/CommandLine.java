@@ -13,53 +13,58 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The {@code quorate} command as people run it: a process of the build's runnable jar.
+ * Runs the {@code quorate} command as users do, in a separate process started from the build's
+ * runnable jar.
  *
- * @param folder its working directory
- * @param environment variables to set; inherited {@code QUORATE_*} and {@code AWS_*} are removed
+ * @param directory the working directory
+ * @param environment the variables to set; inherited {@code QUORATE_*} and {@code AWS_*} variables
+ *     are removed
  */
-public record CommandLine(Path folder, Map<String, String> environment) {
+public record CommandLine(Path directory, Map<String, String> environment) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  public CommandLine(Path folder) {
-    this(folder, Map.of());
+  public CommandLine(Path directory) {
+    this(directory, Map.of());
   }
 
-  /** A command that has ended: its exit code and what it wrote. */
-  public record Ended(List<String> command, int code, String out, String err) {
+  /** The exit code and output of a finished command. */
+  public record Result(List<String> command, int code, String out, String err) {
     public JsonNode json() {
       try {
         return JSON.readTree(out);
       } catch (IOException e) {
-        throw new AssertionError("no JSON from " + this, e);
+        throw new AssertionError("output is not valid JSON: " + this, e);
       }
     }
 
-    /** Itself, if that is its exit code; else fails with all that it wrote. */
-    public Ended expect(int expected) {
+    /**
+     * Returns this result if it has the expected exit code. Otherwise, fails with the command's
+     * full output.
+     */
+    public Result expect(int expected) {
       if (code != expected) {
-        throw new AssertionError("expected exit code " + expected + " of " + this);
+        throw new AssertionError("expected exit code " + expected + ", but got " + this);
       }
       return this;
     }
   }
 
-  /** Runs one to its end. */
-  public Ended run(String... args) {
+  /** Runs a command and blocks until it exits. */
+  public Result run(String... args) {
     try {
-      var out = Files.createTempFile(folder, "stdout", "");
-      var err = Files.createTempFile(folder, "stderr", "");
+      var out = Files.createTempFile(directory, "stdout", "");
+      var err = Files.createTempFile(directory, "stderr", "");
       var process = start(out.toFile(), err.toFile(), args);
-      return new Ended(List.of(args), process.waitFor(), text(out), text(err));
+      return new Result(List.of(args), process.waitFor(), text(out), text(err));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted in " + List.of(args), e);
+      throw new AssertionError("interrupted while running " + List.of(args), e);
     }
   }
 
-  /** Starts one; what it writes goes to these files. */
+  /** Starts a command, with standard output and standard error redirected to the given files. */
   public Process start(File out, File err, String... args) throws IOException {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
@@ -69,13 +74,13 @@ public record CommandLine(Path folder, Map<String, String> environment) {
             "--sun-misc-unsafe-memory-access=allow",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:-UsePerfData", // it may warn where the answer is expected
+            "-XX:-UsePerfData", // its warnings would pollute stdout
             "-jar",
             ServerJar.locate().toString()));
     command.addAll(List.of(args));
     var builder =
         new ProcessBuilder(command)
-            .directory(folder.toFile())
+            .directory(directory.toFile())
             .redirectOutput(out)
             .redirectError(err);
     builder.environment().keySet().removeIf(name -> name.matches("(QUORATE|AWS)_.*"));
@@ -86,11 +91,11 @@ public record CommandLine(Path folder, Map<String, String> environment) {
   }
 
   /**
-   * Types a line into a shell, in whose folder {@code ./quorate-server} runs a node; all that it
-   * prints is appended to {@code log}.
+   * Runs a shell command line in the working directory, where {@code ./quorate-server} starts a
+   * node. All output is appended to {@code log}.
    */
-  public ServerProcess type(String line, Path log) {
-    var server = folder.resolve("quorate-server");
+  public ServerProcess runInShell(String line, Path log) {
+    var server = directory.resolve("quorate-server");
     try {
       Files.writeString(
           server,
@@ -103,7 +108,7 @@ public record CommandLine(Path folder, Map<String, String> environment) {
     }
     var ignored = server.toFile().setExecutable(true);
     return ServerProcess.start(
-        List.of("bash", "-c", "cd '%s' && exec env %s".formatted(folder, line)), Map.of(), log);
+        List.of("bash", "-c", "cd '%s' && exec env %s".formatted(directory, line)), Map.of(), log);
   }
 
   private static String text(Path file) throws IOException {

@@ -5,16 +5,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The digests of all nodes, compared.
+ * Compares the state digests that the nodes report.
  *
- * @param <N> a node, or what else names it
+ * @param <N> the type that identifies a node
  */
 record Digests<N>(Map<N, NodeStatus> status, List<N> expected) {
 
   /**
-   * Whether all expected nodes answered and have the same digest of the same entries.
+   * Returns whether all expected nodes responded, have applied the same entries, and report the
+   * same digest.
    *
-   * @throws AssertionError when two digests of the same entries differ: waiting cannot mend that
+   * @throws AssertionError if two digests at the same index differ, which waiting cannot resolve
    */
   boolean areEqual() {
     var first = status.values().stream().findFirst();

@@ -23,20 +23,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Calls of the protocol to one node and no other: what the client, which goes where it is answered,
- * cannot ask. Every call throws {@link io.grpc.StatusRuntimeException} when it fails. Thread-safe.
+ * Sends gRPC requests to exactly one node, unlike the regular client, which routes requests to any
+ * node that can serve them. Every method throws {@link io.grpc.StatusRuntimeException} on failure.
+ * Thread-safe.
  */
 public final class DirectNode implements AutoCloseable {
   private final ManagedChannel channel;
 
-  /** A value, absent or not, and what the node says of its freshness. */
-  public record Seen(Optional<String> value, ResponseHeader evidence) {}
+  /**
+   * The result of a read: the value, if the key exists, and the response header that describes its
+   * freshness.
+   */
+  public record ReadResult(Optional<String> value, ResponseHeader evidence) {}
 
   DirectNode(String address) {
     channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
   }
 
-  public Seen get(String key, Consistency consistency, Duration timeout) {
+  public ReadResult get(String key, Consistency consistency, Duration timeout) {
     var reply =
         stub(timeout)
             .read(
@@ -45,12 +49,12 @@ public final class DirectNode implements AutoCloseable {
                     .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(key)))
                     .build());
     var get = reply.getGet();
-    return new Seen(
+    return new ReadResult(
         get.getFound() ? Optional.of(get.getKv().getValue().toStringUtf8()) : Optional.empty(),
         reply.getHeader());
   }
 
-  /** Writes without a session: it may take effect although it fails. */
+  /** Writes a key without a session. The write may be applied even if the call fails. */
   public WriteReply put(String key, String value, Duration timeout) {
     return stub(timeout)
         .write(
@@ -65,8 +69,10 @@ public final class DirectNode implements AutoCloseable {
                 .build());
   }
 
-  /** Shows all pairs under {@code prefix} in the state that this node has. */
-  public void scan(String prefix, Duration timeout, BiConsumer<String, String> each) {
+  /**
+   * Passes every key-value pair under {@code prefix} in this node's local state to the consumer.
+   */
+  public void scan(String prefix, Duration timeout, BiConsumer<String, String> consumer) {
     var start = Bytes.utf8(prefix);
     stub(timeout)
         .scan(
@@ -75,11 +81,11 @@ public final class DirectNode implements AutoCloseable {
                 .setEnd(ByteString.copyFrom(start.prefixEnd().toByteArray()))
                 .setOptions(options(Consistency.EVENTUAL, timeout))
                 .build())
-        .forEachRemaining(page -> page.getKvsList().forEach(kv -> show(kv, each)));
+        .forEachRemaining(page -> page.getKvsList().forEach(kv -> emit(kv, consumer)));
   }
 
-  private static void show(KeyValue kv, BiConsumer<String, String> each) {
-    each.accept(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8());
+  private static void emit(KeyValue kv, BiConsumer<String, String> consumer) {
+    consumer.accept(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8());
   }
 
   private static ReadOptions options(Consistency consistency, Duration timeout) {
@@ -90,7 +96,7 @@ public final class DirectNode implements AutoCloseable {
   }
 
   private KvGrpc.KvBlockingStub stub(Duration timeout) {
-    // Not waiting for the connection: a node that is down says so at once.
+    // Do not use wait-for-ready, so that a call to a node that is down fails immediately.
     return KvGrpc.newBlockingStub(channel)
         .withDeadlineAfter(timeout.toMillis() + 500, TimeUnit.MILLISECONDS);
   }

@@ -10,54 +10,60 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a node must not be left with once its clients are idle: views of the state, which keep old
- * versions on the disk, and threads.
+ * Detects resources that a node still holds after its clients are idle: threads, and state views,
+ * which keep old versions on disk.
  *
- * @param pinned those of the views that scans hold
+ * @param pinned the number of views that scans hold
  */
 record Leaks(double views, double pinned, double threads) {
   /**
-   * A node at rest has between 90 and 130, by the pools that it has needed so far; each time that
-   * one was started anew and not ended adds some ten.
+   * The maximum number of live threads. An idle node has 90 to 130, depending on which pools it has
+   * used. Each pool that is recreated without being shut down adds about ten.
    */
-  private static final int MOST_THREADS = 200;
-
-  /** A scan that its client dropped without a word is kept for 10 s: see ClusterBuilder. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-
-  private static final Duration ANSWER = Duration.ofSeconds(5);
+  private static final int MAX_THREADS = 200;
 
   /**
-   * Waits until no node that is up has any.
+   * How long to wait for resources to be released. A scan that its client abandoned stays pinned
+   * for 10 s, as configured in {@link ClusterBuilder}.
+   */
+  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(60);
+
+  private static final Duration SCRAPE_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * Blocks until none of the given nodes has leaked resources.
    *
-   * @throws AssertionError naming what is left
+   * @throws AssertionError if resources remain after the timeout; the message lists them
    */
   static void awaitNone(List<ClusterNode> nodes) {
     try (var http = HttpClient.newHttpClient()) {
       for (var node : nodes) {
-        awaitNone(node.name(), () -> scrape(http, node), PATIENCE);
+        awaitNone(node.name(), () -> scrape(http, node), RELEASE_TIMEOUT);
       }
     }
   }
 
-  /** The same of one node, whose {@code metrics} come in Prometheus' text format. */
-  static void awaitNone(String node, Await.Question<String> metrics, Duration patience) {
+  /**
+   * Blocks until one node has no leaked resources, according to its {@code metrics} in the
+   * Prometheus text format.
+   */
+  static void awaitNone(String node, Await.Probe<String> metrics, Duration patience) {
     Await.until(
-        node + " holds no view of its state and at most " + MOST_THREADS + " threads",
+        node + " holds no view of its state and at most " + MAX_THREADS + " threads",
         patience,
-        () -> in(metrics.ask()).areNone(),
+        () -> parse(metrics.call()).isClean(),
         () -> describe(metrics));
   }
 
-  private boolean areNone() {
-    return views == 0 && threads <= MOST_THREADS;
+  private boolean isClean() {
+    return views == 0 && threads <= MAX_THREADS;
   }
 
-  private static String describe(Await.Question<String> metrics) {
+  private static String describe(Await.Probe<String> metrics) {
     try {
-      var left = in(metrics.ask());
+      var leaks = parse(metrics.call());
       return "views %.0f, of which pinned by scans %.0f; threads %.0f"
-          .formatted(left.views, left.pinned, left.threads);
+          .formatted(leaks.views, leaks.pinned, leaks.threads);
     } catch (Exception e) {
       return e.toString();
     }
@@ -67,12 +73,12 @@ record Leaks(double views, double pinned, double threads) {
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("http://" + node.http() + "/metrics"))
-            .timeout(ANSWER)
+            .timeout(SCRAPE_TIMEOUT)
             .build();
     return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
   }
 
-  private static Leaks in(String metrics) {
+  private static Leaks parse(String metrics) {
     return new Leaks(
         value(metrics, "quorate_state_views"),
         value(metrics, "quorate_reads_pinned"),

@@ -6,21 +6,23 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The folder of one node: its configuration, its log, its data. */
-public record NodeFiles(Path folder) {
+/**
+ * The directory of one node, which contains its configuration file, log file and data directory.
+ */
+public record NodeFiles(Path directory) {
   Path config() {
-    return folder.resolve("node.yaml");
+    return directory.resolve("node.yaml");
   }
 
   Path data() {
-    return folder.resolve("data");
+    return directory.resolve("data");
   }
 
   LogFile log() {
-    return new LogFile(folder.resolve("node.log"));
+    return new LogFile(directory.resolve("node.log"));
   }
 
-  void create(String name, Site.Place place, String members, String preset) {
+  void create(String name, Site.Location place, String members, String preset) {
     var text =
         """
         cluster: quorate

@@ -7,11 +7,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The program under test: the runnable jar of the build, or {@code -Dquorate.jar=FILE}. */
+/**
+ * Locates the jar under test: the build's runnable jar, or the file given by {@code
+ * -Dquorate.jar=FILE}.
+ */
 final class ServerJar {
   private ServerJar() {}
 
-  /** The command line up to the arguments of a node, with the options of {@code quorate up}. */
+  /**
+   * Returns the command that starts a node, without the node's own arguments. It uses the same JVM
+   * options as {@code quorate up}.
+   */
   static List<String> command(String heap, List<String> jvm, ServerProgram program) {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
@@ -32,13 +38,17 @@ final class ServerJar {
     if (given != null) {
       return Path.of(given).toAbsolutePath();
     }
-    for (var folder = Path.of("").toAbsolutePath(); folder != null; folder = folder.getParent()) {
-      var jar = folder.resolve("cli/target/quorate.jar");
+    for (var directory = Path.of("").toAbsolutePath();
+        directory != null;
+        directory = directory.getParent()) {
+      var jar = directory.resolve("cli/target/quorate.jar");
       if (Files.exists(jar)) {
         return jar;
       }
     }
     throw new IllegalStateException(
-        "no cli/target/quorate.jar above " + Path.of("").toAbsolutePath() + ": mvn package first");
+        "cannot find cli/target/quorate.jar in or above "
+            + Path.of("").toAbsolutePath()
+            + "; run mvn package first");
   }
 }

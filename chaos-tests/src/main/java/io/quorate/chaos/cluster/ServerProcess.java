@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** One run of the server: a process of its own, ended at the latest when it is closed. */
+/** A running server process. Closing this object kills the process if it is still alive. */
 public final class ServerProcess implements AutoCloseable {
   private final Process process;
 
@@ -17,7 +17,7 @@ public final class ServerProcess implements AutoCloseable {
     this.process = process;
   }
 
-  /** Starts {@code command}; all that it prints is appended to {@code log}. */
+  /** Starts {@code command} and appends all of its output to {@code log}. */
   static ServerProcess start(List<String> command, Map<String, String> environment, Path log) {
     try {
       return new ServerProcess(NodeProcess.builder(command, environment, log).start());
@@ -34,27 +34,30 @@ public final class ServerProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Sends STOP, CONT, TERM and the like. */
+  /** Sends a signal by name, such as STOP, CONT or TERM. */
   void signal(String name) {
     NodeProcess.signal(name, process.toHandle());
   }
 
-  /** SIGKILL, at once; what was sent to the disk before is still written. */
+  /**
+   * Kills the process immediately with SIGKILL. Writes that the process already issued still reach
+   * the disk.
+   */
   void kill() {
     process.destroyForcibly();
     awaitExit(Duration.ofSeconds(30));
   }
 
   /**
-   * Waits for its end and answers the exit code.
+   * Blocks until the process exits, and returns its exit code.
    *
-   * @throws AssertionError when it goes on after {@code deadline}
+   * @throws AssertionError if the process is still running after the timeout
    */
-  public int awaitExit(Duration deadline) {
+  public int awaitExit(Duration timeout) {
     try {
-      if (!process.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new AssertionError(
-            "process " + process.pid() + " still runs after " + deadline.toMillis() + " ms");
+            "process " + process.pid() + " is still running after " + timeout.toMillis() + " ms");
       }
       return process.exitValue();
     } catch (InterruptedException e) {

@@ -5,11 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the nodes of a cluster run: the server, or a program that wires it otherwise.
+ * The program that the nodes of a cluster run: the standard server, or a test program that wires
+ * the server differently.
  *
- * @param jar of the server, if not the one under test
- * @param classes where the main class is found, if not in the server's jar, which it may use
- * @param arguments before those of the server
+ * @param jar the server jar, or empty for the jar under test
+ * @param classes an extra class path entry that contains the main class, or empty if the server jar
+ *     contains it
+ * @param arguments the arguments that precede the server's own arguments
  */
 public record ServerProgram(
     Optional<Path> jar, Optional<Path> classes, String main, List<String> arguments) {
@@ -20,7 +22,7 @@ public record ServerProgram(
     arguments = List.copyOf(arguments);
   }
 
-  /** The server of another build. */
+  /** Returns the standard server of another build. */
   public static ServerProgram of(Path jar) {
     return new ServerProgram(Optional.of(jar), Optional.empty(), RELEASED.main, List.of());
   }

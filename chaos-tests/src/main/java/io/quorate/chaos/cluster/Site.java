@@ -3,21 +3,22 @@ package io.quorate.chaos.cluster;
 import io.quorate.harness.os.Ports;
 import java.util.List;
 
-/** Where the nodes of a cluster run. */
+/** Assigns network locations to the nodes of a cluster. */
 public interface Site {
-  /** This machine's loopback, ten free ports for each node. */
-  Site LOOPBACK = number -> new Place("127.0.0.1", Ports.block(), List.of());
+  /** Runs all nodes on the loopback interface, with a block of ten free ports each. */
+  Site LOOPBACK = number -> new Location("127.0.0.1", Ports.block(), List.of());
 
-  /** A place for node {@code number}, counted from 1. */
-  Place place(int number);
+  /** Allocates the location of the node with the given 1-based number. */
+  Location allocate(int number);
 
   /**
-   * One node's place.
+   * The network location of one node.
    *
-   * @param prefix of the command that starts a process there
+   * @param prefix the command prefix that starts a process at this location, such as {@code ip
+   *     netns exec}
    */
-  record Place(String host, int basePort, List<String> prefix) {
-    public Place {
+  record Location(String host, int basePort, List<String> prefix) {
+    public Location {
       prefix = List.copyOf(prefix);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Clusters of real server processes: starting, stopping and asking them, and the check that ends
- * every test.
+ * Starts, stops and queries clusters of real server processes, and checks their invariants at the
+ * end of every test.
  */
 @NullMarked
 package io.quorate.chaos.cluster;

@@ -8,25 +8,28 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.regex.Pattern;
 
-/** Bytes that change on the disk while nobody looks. */
+/** Simulates silent corruption of files on disk. */
 public final class Damage {
-  private static final int EVERY = 2048;
-  private static final int SECTOR = 512;
+  private static final int FLIP_INTERVAL_BYTES = 2048;
+  private static final int SECTOR_BYTES = 512;
 
   private Damage() {}
 
   /**
-   * Flips a bit in every 2 KiB of the largest file under {@code folder} whose name matches, and
-   * answers it.
+   * Flips one bit per 2 KiB in the first half of the largest matching file under {@code directory},
+   * and returns the file.
    */
-  public static Path flipBytes(Path folder, Pattern name) throws IOException {
-    var file = largest(folder, name);
+  public static Path flipBytes(Path directory, Pattern name) throws IOException {
+    var file = largest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
-      // The first bytes are a header and the last an index: what must be found is damage between.
-      for (var at = EVERY / 2L; at < access.length() / 2; at += EVERY) {
-        access.seek(at);
+      // Skip the header at the start and the index at the end: the test is about corruption in the
+      // data between them.
+      for (var offset = FLIP_INTERVAL_BYTES / 2L;
+          offset < access.length() / 2;
+          offset += FLIP_INTERVAL_BYTES) {
+        access.seek(offset);
         var old = access.read();
-        access.seek(at);
+        access.seek(offset);
         access.write(old ^ 0x10);
       }
     }
@@ -34,30 +37,31 @@ public final class Damage {
   }
 
   /**
-   * Flips a bit in the middle of what is written of the newest log file under {@code folder} whose
-   * name matches, with intact records behind it, and answers the file.
+   * Flips one bit in the middle of the written part of the newest matching log file under {@code
+   * folder}, so that intact records follow the corrupt one. Returns the file.
    */
-  public static Path flipWritten(Path folder, Pattern name) throws IOException {
-    var file = newest(folder, name);
+  public static Path flipWritten(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
-      var at = written(access) / 3;
-      access.seek(at);
+      var offset = writtenLength(access) / 3;
+      access.seek(offset);
       var old = access.read();
-      access.seek(at);
+      access.seek(offset);
       access.write(old ^ 0x10);
     }
     return file;
   }
 
   /**
-   * Leaves behind the last record of the newest log file what a crash in the middle of a write may
-   * leave: a sector that is missing, and one that is there.
+   * Simulates a torn write after the last record of the newest matching log file: one sector is
+   * missing and a later sector is written, as a crash during a write can leave them. Returns the
+   * file.
    */
-  public static Path tearTail(Path folder, Pattern name) throws IOException {
-    var file = newest(folder, name);
+  public static Path tearTail(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
-      access.seek((written(access) / SECTOR + 2) * SECTOR);
-      var sector = new byte[SECTOR];
+      access.seek((writtenLength(access) / SECTOR_BYTES + 2) * SECTOR_BYTES);
+      var sector = new byte[SECTOR_BYTES];
       Arrays.fill(sector, (byte) 0x5a);
       access.write(sector);
     }
@@ -71,14 +75,14 @@ public final class Damage {
   public static Path zeroSector(Path directory, Pattern name) throws IOException {
     var file = newest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
-      access.seek(written(access) * 2 / 3 / SECTOR * SECTOR);
-      access.write(new byte[SECTOR]);
+      access.seek(writtenLength(access) * 2 / 3 / SECTOR_BYTES * SECTOR_BYTES);
+      access.write(new byte[SECTOR_BYTES]);
     }
     return file;
   }
 
-  /** Without the zeros by which the file is extended in advance. */
-  private static long written(RandomAccessFile access) throws IOException {
+  /** Returns the length of the file's contents, excluding the preallocated zeros at its end. */
+  private static long writtenLength(RandomAccessFile access) throws IOException {
     var bytes = new byte[Math.toIntExact(access.length())];
     access.seek(0);
     access.readFully(bytes);
@@ -89,21 +93,23 @@ public final class Damage {
     return end;
   }
 
-  private static Path newest(Path folder, Pattern name) throws IOException {
-    try (var paths = Files.walk(folder)) {
+  private static Path newest(Path directory, Pattern name) throws IOException {
+    try (var paths = Files.walk(directory)) {
       return paths
           .filter(path -> name.matcher(path.getFileName().toString()).matches())
           .max(Comparator.comparingLong(path -> path.toFile().lastModified()))
-          .orElseThrow(() -> new AssertionError("no file " + name + " under " + folder));
+          .orElseThrow(
+              () -> new AssertionError("no file matching " + name + " under " + directory));
     }
   }
 
-  private static Path largest(Path folder, Pattern name) throws IOException {
-    try (var paths = Files.walk(folder)) {
+  private static Path largest(Path directory, Pattern name) throws IOException {
+    try (var paths = Files.walk(directory)) {
       return paths
           .filter(path -> name.matcher(path.getFileName().toString()).matches())
           .max(Comparator.comparingLong(path -> path.toFile().length()))
-          .orElseThrow(() -> new AssertionError("no file " + name + " under " + folder));
+          .orElseThrow(
+              () -> new AssertionError("no file matching " + name + " under " + directory));
     }
   }
 }

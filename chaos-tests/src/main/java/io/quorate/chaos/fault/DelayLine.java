@@ -12,16 +12,16 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
 /**
- * A wire between two network devices of its own (TAP) that keeps every frame for a while: each for
- * a time of its own, so that they overtake one another. For kernels without netem. One thread
- * copies.
+ * Connects two TAP devices and delays each Ethernet frame between them by an independent random
+ * time, which also reorders frames. It replaces netem on kernels that lack it. A dedicated thread
+ * forwards the frames.
  */
 final class DelayLine implements AutoCloseable {
   private static final String DEVICE = "/dev/net/tun";
   private static final int O_RDWR_NONBLOCK = 2 | 2048;
   private static final long TUNSETIFF = 0x4004_54caL;
 
-  /** IFF_TAP | IFF_NO_PI: whole frames, and nothing before them. */
+  /** {@code IFF_TAP | IFF_NO_PI}: raw Ethernet frames without a packet information header. */
   private static final short TAP = 0x1002;
 
   private static final int NAME_BYTES = 16;
@@ -49,7 +49,7 @@ final class DelayLine implements AutoCloseable {
       function("poll", FunctionDescriptor.of(INT, POINTER, LONG, INT));
   private static final MethodHandle CLOSE = function("close", FunctionDescriptor.of(INT, INT));
 
-  @SuppressWarnings("restricted") // native access is what it is for; the JVMs of the tests allow it
+  @SuppressWarnings("restricted") // the test JVMs enable native access
   private static MethodHandle function(
       String name, FunctionDescriptor descriptor, Linker.Option... options) {
     var linker = Linker.nativeLinker();
@@ -57,7 +57,7 @@ final class DelayLine implements AutoCloseable {
         linker.defaultLookup().find(name).orElseThrow(), descriptor, options);
   }
 
-  /** A frame on its way. */
+  /** A queued frame and the time at which it is due for delivery. */
   private record Frame(long due, int to, MemorySegment bytes) implements Comparable<Frame> {
     @Override
     public int compareTo(Frame other) {
@@ -77,8 +77,8 @@ final class DelayLine implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Makes the devices {@code left} and {@code right}; a frame that is sent to one comes out of the
-   * other {@code delay} later, and up to {@code jitter} more.
+   * Creates the devices {@code left} and {@code right}. A frame sent to one device leaves the other
+   * after {@code delay} plus a random time of up to {@code jitter}.
    */
   DelayLine(String left, String right, Duration delay, Duration jitter, SplittableRandom random) {
     this.delayNanos = delay.toNanos();
@@ -97,11 +97,11 @@ final class DelayLine implements AutoCloseable {
       request.setString(0, name);
       request.set(ValueLayout.JAVA_SHORT, NAME_BYTES, TAP);
       if ((int) IOCTL.invoke(device, TUNSETIFF, request) != 0) {
-        throw new AssertionError("cannot make the network device " + name);
+        throw new AssertionError("cannot create network device " + name);
       }
       return device;
     } catch (Throwable e) {
-      throw new AssertionError("no delay on this machine: " + e.getMessage(), e);
+      throw new AssertionError("cannot inject network delay on this machine: " + e.getMessage(), e);
     }
   }
 
@@ -113,7 +113,7 @@ final class DelayLine implements AutoCloseable {
         deliver();
       }
     } catch (Throwable e) {
-      throw new AssertionError("the delay line broke", e);
+      throw new AssertionError("the delay line failed to forward a frame", e);
     }
   }
 
@@ -141,12 +141,12 @@ final class DelayLine implements AutoCloseable {
       var frame = frames.remove();
       var length = frame.bytes().byteSize();
       MemorySegment.copy(frame.bytes(), 0, buffer, 0, length);
-      // A full queue loses it, as a switch would.
+      // If the device's queue is full, the frame is dropped, as it would be by a switch.
       var _ = (long) WRITE.invoke(frame.to(), buffer, length);
     }
   }
 
-  /** Its devices go with it. */
+  /** Stops forwarding and removes both devices. */
   @Override
   public void close() {
     closed = true;
@@ -156,7 +156,7 @@ final class DelayLine implements AutoCloseable {
         var _ = (int) CLOSE.invoke(device);
       }
     } catch (Throwable e) {
-      throw new AssertionError("the delay line did not end", e);
+      throw new AssertionError("cannot stop the delay line", e);
     } finally {
       memory.close();
     }

@@ -7,17 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** A file that takes all the space that is left in its file system, and gives it back. */
+/** Fills a file system by growing a file until no space is left, and frees the space again. */
 final class DiskFiller {
   private static final int BLOCK = 1 << 20;
 
   private final Path file;
 
-  DiskFiller(Path folder) {
-    this.file = folder.resolve("filler");
+  DiskFiller(Path directory) {
+    this.file = directory.resolve("filler");
   }
 
-  /** Writes until nothing more fits. */
+  /** Writes until the file system is full. */
   void fill() throws IOException {
     try (var channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
@@ -30,14 +30,14 @@ final class DiskFiller {
   private static void fill(FileChannel channel, int size) {
     try {
       while (channel.write(ByteBuffer.allocate(size)) == size) {
-        // One more.
+        // Keep writing.
       }
-    } catch (IOException full) {
-      // Nothing of this size fits any more.
+    } catch (IOException e) {
+      // No room is left for a block of this size.
     }
   }
 
-  /** Gives back all that {@link #fill} took. */
+  /** Releases the space that {@link #fill} allocated. */
   void free() throws IOException {
     Files.deleteIfExists(file);
   }

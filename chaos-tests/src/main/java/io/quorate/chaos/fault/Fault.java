@@ -7,12 +7,12 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
 
-/** Something that goes wrong with a cluster, and is well again when the call returns. */
+/** A fault that is injected into a cluster and healed within a single call. */
 @FunctionalInterface
 public interface Fault {
-  void strikeAndMend(Cluster cluster) throws Exception;
+  void injectAndHeal(Cluster cluster) throws Exception;
 
-  /** The leader dies and comes back once another leads. */
+  /** Returns a fault that kills the leader and restarts it once another node is the leader. */
   static Fault killedLeader() {
     return cluster -> {
       var victim = cluster.leader();
@@ -23,7 +23,7 @@ public interface Fault {
     };
   }
 
-  /** The leader freezes for {@code period}, and goes on as if nothing had been. */
+  /** Returns a fault that pauses the leader's process for {@code period} and then resumes it. */
   static Fault pausedLeader(Duration period) {
     return cluster -> {
       var victim = cluster.leader();
@@ -36,21 +36,24 @@ public interface Fault {
     };
   }
 
-  /** The leader hands over to whoever is best placed, or at least tries. */
+  /**
+   * Returns a fault that asks the leader to transfer leadership to the best candidate. A failed
+   * transfer is logged and ignored.
+   */
   static Fault stepDown() {
     return cluster -> {
       try {
         cluster.client().admin().stepDown();
-      } catch (QuorateException otherwise) {
-        Report.line("step-down: %s", String.valueOf(otherwise.getMessage()));
+      } catch (QuorateException e) {
+        Report.line("step-down: %s", String.valueOf(e.getMessage()));
       }
     };
   }
 
   private static void awaitOtherLeader(Cluster cluster, ClusterNode victim) {
     Await.until(
-        "another node than " + victim + " leads",
-        Cluster.SOON,
+        "a node other than " + victim + " is the leader",
+        Cluster.TIMEOUT,
         () -> cluster.readyLeader().filter(leader -> leader != victim).isPresent(),
         cluster::describe);
   }

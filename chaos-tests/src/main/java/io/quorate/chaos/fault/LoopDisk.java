@@ -12,18 +12,18 @@ import java.util.Optional;
  */
 public final class LoopDisk implements AutoCloseable {
 
-  private static final String BOUND = "blkio.throttle.write_bps_device";
+  private static final String WRITE_LIMIT_FILE = "blkio.throttle.write_bps_device";
 
   private final Path image;
-  private final Path folder;
+  private final Path directory;
   private final DiskFiller filler;
   private boolean frozen;
   private Optional<ResourceLimit> throttle = Optional.empty();
 
-  private LoopDisk(Path image, Path folder) {
+  private LoopDisk(Path image, Path directory) {
     this.image = image;
-    this.folder = folder;
-    this.filler = new DiskFiller(folder);
+    this.directory = directory;
+    this.filler = new DiskFiller(directory);
   }
 
   /** The file systems that a disk can be formatted with. */
@@ -59,14 +59,14 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Commits everything to the disk, as the file system does periodically. */
   public void sync() {
-    Shell.script("sync -f '" + folder + "'");
+    Shell.script("sync -f '" + directory + "'");
   }
 
   private void mount() {
-    Shell.script("mount -o loop '" + image + "' '" + folder + "'");
+    Shell.script("mount -o loop '" + image + "' '" + directory + "'");
   }
 
-  /** Writes until nothing more fits; {@link #free} gives it back. */
+  /** Writes until the file system is full. {@link #free} releases the space. */
   public void fill() throws IOException {
     filler.fill();
   }
@@ -75,56 +75,62 @@ public final class LoopDisk implements AutoCloseable {
     filler.free();
   }
 
-  /** From now on every write waits; so does whoever asks for the end of the writer. */
+  /**
+   * Freezes the file system. Every write blocks until it is thawed, and so does any attempt to kill
+   * a process that is writing.
+   */
   public void freeze() {
-    Shell.script("fsfreeze -f '" + folder + "'");
+    Shell.script("fsfreeze -f '" + directory + "'");
     frozen = true;
   }
 
   public void thaw() {
     if (frozen) {
-      Shell.script("fsfreeze -u '" + folder + "'");
+      Shell.script("fsfreeze -u '" + directory + "'");
       frozen = false;
     }
   }
 
   /**
-   * From now on what a process writes here gets to the disk at so many bytes a second at most; an
-   * fsync waits for it, and so does whoever asks for the end of the process.
+   * Limits the rate at which a process can write to this disk. An fsync blocks until the throttled
+   * writes complete, and so does any attempt to kill the process.
    */
   public void slowDown(long pid, long bytesPerSecond) {
     var group = new ResourceLimit("blkio");
-    group.bound(pid, BOUND, device() + " " + bytesPerSecond);
+    group.limit(pid, WRITE_LIMIT_FILE, device() + " " + bytesPerSecond);
     throttle = Optional.of(group);
   }
 
-  /** As fast as it was. */
+  /** Removes the write throttle. */
   public void speedUp() {
     throttle.ifPresent(this::release);
     throttle = Optional.empty();
   }
 
-  private void release(ResourceLimit slow) {
-    try (slow) {
-      slow.set(BOUND, device() + " 0"); // lets go what waits
+  private void release(ResourceLimit limit) {
+    try (limit) {
+      limit.set(WRITE_LIMIT_FILE, device() + " 0"); // unblocks throttled writes
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** As {@code major:minor}. */
+  /** Returns the device number as {@code major:minor}. */
   private String device() {
-    return Shell.run("mountpoint", "-d", folder.toString()).strip();
+    return Shell.run("mountpoint", "-d", directory.toString()).strip();
   }
 
-  /** What was not fsynced is gone, and every later write fails. */
+  /** Simulates a power cut: data that was not fsynced is lost, and all later writes fail. */
   public void cutPower() {
-    Shell.script("xfs_io -x -c shutdown '" + folder + "'");
+    Shell.script("xfs_io -x -c shutdown '" + directory + "'");
   }
 
-  /** After {@link #cutPower}: the disk as it is found; nobody may have a file of it open. */
+  /**
+   * Remounts the disk after {@link #cutPower}, with the data that survived. No process may have a
+   * file on the disk open.
+   */
   public void restorePower() {
-    Shell.script("umount '" + folder + "'");
+    Shell.script("umount '" + directory + "'");
     mount();
   }
 
@@ -132,6 +138,6 @@ public final class LoopDisk implements AutoCloseable {
   public void close() {
     speedUp();
     thaw();
-    Shell.script("umount '" + folder + "'");
+    Shell.script("umount '" + directory + "'");
   }
 }

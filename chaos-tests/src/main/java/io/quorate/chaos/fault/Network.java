@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A network of namespaces, one for each node, on a bridge in the namespace of this JVM, so that the
- * tests' clients reach all nodes whatever is cut between them. Links can be cut and made lossy
- * while connections live on them.
+ * A virtual network with one namespace per node, joined by a bridge in this JVM's namespace. Test
+ * clients can therefore reach every node during any partition between nodes. Partitions and packet
+ * loss also affect established connections.
  */
 public final class Network implements Site, AutoCloseable {
   private static final String SUBNET = "10.77.0.";
   private static final String CLIENTS = SUBNET + "100";
   private static final int PORT = 7400;
 
-  // `cut` drops what comes from its addresses; the other chains are filled while there is
-  // something.
+  // Packets from the addresses in the set `cut` are dropped. The other chains contain rules only
+  // while a fault is active.
   private static final String RULES =
       "table inet chaos { set cut { type ipv4_addr; };"
           + " chain in { type filter hook input priority -10; ip saddr @cut drop; };"
@@ -42,7 +42,7 @@ public final class Network implements Site, AutoCloseable {
   }
 
   @Override
-  public Place place(int number) {
+  public Location allocate(int number) {
     var namespace = "q" + number;
     Shell.script("ip netns add " + namespace);
     namespaces.add(namespace);
@@ -53,10 +53,13 @@ public final class Network implements Site, AutoCloseable {
     Shell.script("ip -n " + namespace + " link set eth0 up");
     nft(namespace, RULES);
     var ip = Shell.tool("ip").orElseThrow();
-    return new Place(SUBNET + number, PORT, List.of(ip, "netns", "exec", namespace));
+    return new Location(SUBNET + number, PORT, List.of(ip, "netns", "exec", namespace));
   }
 
-  /** Cuts {@code node} off from all other nodes, both ways, and not from this JVM. */
+  /**
+   * Partitions {@code node} from all other nodes in both directions. Clients in this JVM can still
+   * reach it.
+   */
   public void isolate(ClusterNode node, List<ClusterNode> all) {
     for (var other : all) {
       if (other != node) {
@@ -65,49 +68,49 @@ public final class Network implements Site, AutoCloseable {
     }
   }
 
-  /** Cuts the link between two nodes, both ways. */
+  /** Drops all traffic between two nodes in both directions. */
   public void cut(ClusterNode one, ClusterNode other) {
     cutOneWay(one, other);
     cutOneWay(other, one);
   }
 
-  /** What {@code from} sends does not arrive at {@code to}, also not what acknowledges packets. */
+  /** Drops all packets from {@code from} to {@code to}, including TCP acknowledgments. */
   public void cutOneWay(ClusterNode from, ClusterNode to) {
     nft(namespace(to), "add element inet chaos cut { " + ip(from) + " }");
   }
 
-  /** {@code node} sends at most so many kilobits in a second, to whomever. */
-  public void slow(ClusterNode node, int kilobits) {
+  /** Limits the total outbound bandwidth of {@code node}, in kilobits per second. */
+  public void limitOutbound(ClusterNode node, int kilobits) {
     Shell.script(
         "ip netns exec %s tc qdisc add dev eth0 root tbf rate %dkbit burst 4kb latency 400ms"
             .formatted(namespace(node), kilobits));
   }
 
-  /** Ends {@link #slow}. */
-  public void unslow(ClusterNode node) {
+  /** Removes the limit set by {@link #limitOutbound}. */
+  public void removeOutboundLimit(ClusterNode node) {
     Shell.script("ip netns exec " + namespace(node) + " tc qdisc del dev eth0 root");
   }
 
-  /** At most so many kilobits in a second arrive at {@code node}, from whomever. */
-  public void slowTo(ClusterNode node, int kilobits) {
+  /** Limits the total inbound bandwidth of {@code node}, in kilobits per second. */
+  public void limitInbound(ClusterNode node, int kilobits) {
     Shell.script(
         "tc qdisc add dev %s root tbf rate %dkbit burst 16kb latency 400ms"
             .formatted(device(node), kilobits));
   }
 
-  /** Ends {@link #slowTo}. */
-  public void unslowTo(ClusterNode node) {
+  /** Removes the limit set by {@link #limitInbound}. */
+  public void removeInboundLimit(ClusterNode node) {
     Shell.script("tc qdisc del dev " + device(node) + " root");
   }
 
-  /** The end in this JVM's namespace of the node's link. */
+  /** Returns the name of the node's veth device in this JVM's namespace. */
   private static String device(ClusterNode node) {
     return "v" + namespace(node).substring(1);
   }
 
   /**
-   * Every packet to and from {@code node} takes {@code delay} longer, and up to {@code jitter}
-   * more, each for itself: they overtake one another.
+   * Delays every packet to and from {@code node} by {@code delay} plus a random time of up to
+   * {@code jitter}. Each packet gets its own delay, so packets are reordered.
    */
   public void delay(ClusterNode node, Duration delay, Duration jitter, SplittableRandom random) {
     var number = namespace(node).substring(1);
@@ -119,8 +122,8 @@ public final class Network implements Site, AutoCloseable {
     Shell.script("ip link set v" + number + " master d" + number);
   }
 
-  /** Ends {@link #delay}; what was on its way is lost. */
-  public void undelay(ClusterNode node) {
+  /** Removes the delay set by {@link #delay}. Packets that are still queued are lost. */
+  public void removeDelay(ClusterNode node) {
     var line = delays.remove(node);
     if (line == null) {
       return;
@@ -132,10 +135,10 @@ public final class Network implements Site, AutoCloseable {
   }
 
   /**
-   * {@code percent} of what arrives at {@code node} from other nodes is lost, which TCP turns into
-   * delay.
+   * Drops {@code percent} percent of the packets that other nodes send to {@code node}. TCP turns
+   * the loss into latency.
    */
-  public void lose(ClusterNode node, int percent) {
+  public void dropPackets(ClusterNode node, int percent) {
     nft(
         namespace(node),
         "add rule inet chaos loss ip saddr != "
@@ -146,10 +149,10 @@ public final class Network implements Site, AutoCloseable {
   }
 
   /**
-   * {@code from} is refused at a port of {@code to} as if nobody listened there, and what it has
-   * there is reset: a firewall with a new rule, or a wrong one.
+   * Rejects connections from {@code from} to a port of {@code to} as if the port were closed, and
+   * resets the existing ones. This simulates a new or misconfigured firewall rule.
    */
-  public void refuse(ClusterNode from, ClusterNode to, int port) {
+  public void reject(ClusterNode from, ClusterNode to, int port) {
     nft(
         namespace(to),
         "add rule inet chaos refuse ip saddr %s tcp dport %d reject with tcp reset"
@@ -157,28 +160,37 @@ public final class Network implements Site, AutoCloseable {
     reset(from, to, port);
   }
 
-  /** The connections that {@code from} has to a port of {@code to} break. */
+  /** Resets the connections from {@code from} to a port of {@code to}. */
   public void reset(ClusterNode from, ClusterNode to, int port) {
     Shell.script(
         "ip netns exec %s ss -H -K -t dst %s dport = %d".formatted(namespace(from), ip(to), port));
   }
 
-  /** What a port of {@code node} sends to this JVM's clients does not arrive; they are heard. */
-  public void mute(ClusterNode node, int port) {
+  /**
+   * Drops the responses that a port of {@code node} sends to clients in this JVM. Their requests
+   * still arrive.
+   */
+  public void dropResponses(ClusterNode node, int port) {
     nft(
         namespace(node),
         "add rule inet chaos replies ip daddr %s tcp sport %d drop".formatted(CLIENTS, port));
   }
 
-  /** Ends {@link #mute} with the connections it struck, so that no reply of that time arrives. */
-  public void unmute(ClusterNode node, int port) {
+  /**
+   * Undoes {@link #dropResponses} and resets the affected connections, so that no dropped response
+   * is retransmitted.
+   */
+  public void restoreResponses(ClusterNode node, int port) {
     Shell.script(
         "ip netns exec %s ss -H -K -t dst %s sport = %d".formatted(namespace(node), CLIENTS, port));
     nft(namespace(node), "flush chain inet chaos replies");
     Shell.script("ss -H -K -t dst %s dport = %d".formatted(ip(node), port));
   }
 
-  /** All links are whole again; slow and delayed ones stay so. */
+  /**
+   * Removes all partitions, packet loss and reject rules. Bandwidth limits and delays stay in
+   * effect.
+   */
   public void heal() {
     for (var namespace : namespaces) {
       nft(namespace, "flush set inet chaos cut");
@@ -199,11 +211,12 @@ public final class Network implements Site, AutoCloseable {
     Shell.run("ip", "netns", "exec", namespace, "nft", rules);
   }
 
-  /** Removes it all; the processes in it must have ended. */
+  /** Deletes the namespaces and the bridge. All processes in the namespaces must have exited. */
   @Override
   public void close() {
-    List.copyOf(delays.keySet()).forEach(this::undelay);
-    // The links first: those of a namespace go at some time after it, and their names are needed.
+    List.copyOf(delays.keySet()).forEach(this::removeDelay);
+    // Delete the veth devices first. The kernel removes a deleted namespace's devices
+    // asynchronously, and the next network reuses their names.
     namespaces.forEach(namespace -> Shell.script("ip link del v" + namespace.substring(1)));
     namespaces.forEach(namespace -> Shell.script("ip netns del " + namespace));
     Shell.script("ip link del br0");

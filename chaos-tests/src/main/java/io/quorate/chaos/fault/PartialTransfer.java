@@ -7,24 +7,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a dead node has of a full sync in whose middle it died. Found on its disk: what a node says
- * of itself before it is killed may not be true any more when it is.
+ * Measures how much of an interrupted full sync a killed node had received. It reads the node's
+ * disk, because a status queried before the kill may be out of date by the time the node dies.
  */
 public final class PartialTransfer {
-  /** Of a file until it is whole. */
-  private static final String UNFINISHED = ".part";
+  /** The suffix of a file that has not been received completely. */
+  private static final String PARTIAL_SUFFIX = ".part";
 
   private PartialTransfer() {}
 
-  /** Bytes that had arrived; 0 when there is no file of which only a part had. */
-  public static long bytes(ClusterNode dead) {
-    var transfers = dead.group().resolve("transfer");
+  /** Returns the number of bytes received, or 0 if no file is partially received. */
+  public static long bytes(ClusterNode node) {
+    var transfers = node.group().resolve("transfer");
     if (!Files.isDirectory(transfers)) {
       return 0;
     }
     try (var paths = Files.walk(transfers)) {
-      var files = paths.filter(Files::isRegularFile).filter(PartialTransfer::isOfState).toList();
-      return files.stream().anyMatch(PartialTransfer::isUnfinished)
+      var files = paths.filter(Files::isRegularFile).filter(PartialTransfer::isStateFile).toList();
+      return files.stream().anyMatch(PartialTransfer::isPartial)
           ? files.stream().mapToLong(file -> file.toFile().length()).sum()
           : 0;
     } catch (IOException e) {
@@ -32,11 +32,11 @@ public final class PartialTransfer {
     }
   }
 
-  private static boolean isOfState(Path file) {
+  private static boolean isStateFile(Path file) {
     return !file.endsWith("manifest.json");
   }
 
-  private static boolean isUnfinished(Path file) {
-    return file.toString().endsWith(UNFINISHED);
+  private static boolean isPartial(Path file) {
+    return file.toString().endsWith(PARTIAL_SUFFIX);
   }
 }

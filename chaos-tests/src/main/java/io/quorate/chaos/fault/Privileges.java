@@ -3,27 +3,29 @@ package io.quorate.chaos.fault;
 import io.quorate.harness.os.Shell;
 import java.util.Optional;
 
-/** What this machine lets the tests do. */
+/** Detects which kinds of fault injection the privileges and tools on this machine allow. */
 public final class Privileges {
   private Privileges() {}
 
-  /** Why no networks of namespaces can be made; empty = they can. */
+  /** Returns why network namespaces cannot be created, or empty if they can. */
   public static Optional<String> missingForNetworks() {
     if (!inLab()) {
-      return Optional.of("the JVM is not in a namespace of its own (lab/bin/java)");
+      return Optional.of(
+          "the JVM is not running in a private namespace; start it with lab/bin/java");
     }
     return missingTool("ip").or(() -> missingTool("nft"));
   }
 
-  /** Why no file systems can be mounted. */
+  /** Returns why file systems cannot be mounted, or empty if they can. */
   public static Optional<String> missingForMounts() {
     if (!inLab()) {
-      return Optional.of("the JVM is not in a namespace of its own (lab/bin/java)");
+      return Optional.of(
+          "the JVM is not running in a private namespace; start it with lab/bin/java");
     }
-    return Shell.isRoot() ? Optional.empty() : Optional.of("not root");
+    return Shell.isRoot() ? Optional.empty() : Optional.of("not running as root");
   }
 
-  /** Why no disks of their own can be made, frozen and shut down. */
+  /** Returns why loop disks cannot be created, frozen and shut down, or empty if they can. */
   public static Optional<String> missingForDisks() {
     return missingForMounts()
         .or(() -> missingTool("mkfs.ext4"))
@@ -36,20 +38,20 @@ public final class Privileges {
     return missingForDisks().or(() -> missingTool(type.program));
   }
 
-  /** Why no folder can be made that takes no writes. */
-  public static Optional<String> missingForUnwritableFolders() {
+  /** Returns why directories cannot be made immutable, or empty if they can. */
+  public static Optional<String> missingForUnwritableDirectories() {
     return UnwritableDirectory.isPossible()
         ? Optional.empty()
-        : Optional.of("chattr +i does not work here");
+        : Optional.of("chattr +i is not supported on this machine");
   }
 
-  /** Why no disk can be slowed down. */
+  /** Returns why disks cannot be throttled, or empty if they can. */
   public static Optional<String> missingForSlowDisks() {
     return missingForDisks()
         .or(() -> missingController("blkio", "blkio.throttle.write_bps_device"));
   }
 
-  /** Why no process can be starved of processor time. */
+  /** Returns why the CPU time of a process cannot be limited, or empty if it can. */
   public static Optional<String> missingForStarvation() {
     return missingController("cpu", "cpu.cfs_quota_us");
   }
@@ -57,10 +59,10 @@ public final class Privileges {
   private static Optional<String> missingController(String name, String file) {
     return ResourceLimit.isPossible(name, file)
         ? Optional.empty()
-        : Optional.of("no control group (version 1) with " + file + " can be made");
+        : Optional.of("cannot create a cgroup v1 group with " + file);
   }
 
-  /** Why no clock can be shifted. */
+  /** Returns why wall clocks cannot be skewed, or empty if they can. */
   public static Optional<String> missingForClocks() {
     return missingTool("gcc");
   }
@@ -70,6 +72,8 @@ public final class Privileges {
   }
 
   private static Optional<String> missingTool(String tool) {
-    return Shell.tool(tool).isPresent() ? Optional.empty() : Optional.of("no " + tool);
+    return Shell.tool(tool).isPresent()
+        ? Optional.empty()
+        : Optional.of(tool + " is not installed");
   }
 }

@@ -8,40 +8,47 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A fault that strikes again and again in the background until it is closed. */
+/** Injects and heals a fault repeatedly on a background thread until it is closed. */
 public final class RecurringFault implements AutoCloseable {
   private final CountDownLatch stop = new CountDownLatch(1);
-  private final AtomicInteger strikes = new AtomicInteger();
+  private final AtomicInteger injections = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Thread thread;
 
   private RecurringFault(Cluster cluster, Duration pause, Fault fault) {
-    thread = Thread.ofPlatform().name("recurring-fault").start(() -> haunt(cluster, pause, fault));
+    thread = Thread.ofPlatform().name("recurring-fault").start(() -> run(cluster, pause, fault));
   }
 
-  /** Starts it; {@code pause} lies before each strike. */
+  /** Starts the background thread, which waits for {@code pause} before each injection. */
   public static RecurringFault start(Cluster cluster, Duration pause, Fault fault) {
     return new RecurringFault(cluster, pause, fault);
   }
 
-  private void haunt(Cluster cluster, Duration pause, Fault fault) {
+  private void run(Cluster cluster, Duration pause, Fault fault) {
     try {
       while (!stop.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
-        fault.strikeAndMend(cluster);
-        strikes.incrementAndGet();
+        fault.injectAndHeal(cluster);
+        injections.incrementAndGet();
       }
     } catch (Throwable e) {
       failure.set(e);
     }
   }
 
-  /** How often it has struck and was mended; AssertionError when it has failed, and so ended. */
-  public int strikes() {
+  /**
+   * Returns how many times the fault has been injected and healed.
+   *
+   * @throws AssertionError if an injection failed, which also stops the thread
+   */
+  public int injections() {
     requireNoFailure();
-    return strikes.get();
+    return injections.get();
   }
 
-  /** Waits for the strike under way to be mended, and tells whether one failed. */
+  /**
+   * Stops the thread after the current fault is healed, and throws {@link AssertionError} if any
+   * injection failed.
+   */
   @Override
   public void close() {
     stop.countDown();
@@ -49,7 +56,8 @@ public final class RecurringFault implements AutoCloseable {
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while the last fault is mended", e);
+      throw new IllegalStateException(
+          "interrupted while waiting for the last fault to be healed", e);
     }
     requireNoFailure();
   }
@@ -57,7 +65,7 @@ public final class RecurringFault implements AutoCloseable {
   private void requireNoFailure() {
     var failed = failure.get();
     if (failed != null) {
-      throw new AssertionError("the fault could not be made or mended", failed);
+      throw new AssertionError("failed to inject or heal the fault", failed);
     }
   }
 }

@@ -6,22 +6,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A control group of the kernel (version 1), which bounds what the processes in it may use of one
- * thing. Closing it sets them free.
+ * A Linux control group (cgroup v1) that limits one resource for the processes in it. Closing the
+ * group removes the limit.
  */
 public final class ResourceLimit implements AutoCloseable {
-  private static final Path ALL = Path.of("/sys/fs/cgroup");
+  private static final Path CGROUP_ROOT = Path.of("/sys/fs/cgroup");
 
   private final Path group;
   private final Path parent;
 
   /**
-   * A new group without bounds.
+   * Creates a group with no limit.
    *
-   * @param controller {@code blkio} or {@code cpu}
+   * @param controller the cgroup controller, {@code blkio} or {@code cpu}
    */
   public ResourceLimit(String controller) {
-    this.parent = ALL.resolve(controller);
+    this.parent = CGROUP_ROOT.resolve(controller);
     try {
       this.group = Files.createTempDirectory(parent, "quorate-chaos-");
     } catch (IOException e) {
@@ -29,9 +29,9 @@ public final class ResourceLimit implements AutoCloseable {
     }
   }
 
-  /** Whether groups with such a bound can be made here. */
+  /** Returns whether this machine allows creating groups that have the given control file. */
   static boolean isPossible(String controller, String file) {
-    if (!Files.isWritable(ALL.resolve(controller).resolve("cgroup.procs"))) {
+    if (!Files.isWritable(CGROUP_ROOT.resolve(controller).resolve("cgroup.procs"))) {
       return false;
     }
     try (var group = new ResourceLimit(controller)) {
@@ -42,10 +42,10 @@ public final class ResourceLimit implements AutoCloseable {
   }
 
   /**
-   * Puts a process, with all its threads, into the group, under a bound: {@code value} for one of
-   * the group's files, such as {@code cpu.cfs_quota_us}. If that fails the group is closed.
+   * Writes {@code value} to a control file such as {@code cpu.cfs_quota_us}, and moves a process
+   * with all its threads into the group. Closes the group on failure.
    */
-  public void bound(long pid, String file, String value) {
+  public void limit(long pid, String file, String value) {
     try {
       set(file, value);
       write(group.resolve("cgroup.procs"), Long.toString(pid));
@@ -55,7 +55,7 @@ public final class ResourceLimit implements AutoCloseable {
     }
   }
 
-  /** Changes a bound. */
+  /** Changes a limit by writing to its control file. */
   void set(String file, String value) throws IOException {
     write(group.resolve(file), value);
   }
@@ -64,7 +64,7 @@ public final class ResourceLimit implements AutoCloseable {
     Files.writeString(file, value);
   }
 
-  /** The processes go on without bounds. */
+  /** Moves the processes back to the parent group and deletes this group. */
   @Override
   public void close() {
     try {

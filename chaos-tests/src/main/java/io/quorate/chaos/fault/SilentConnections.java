@@ -9,16 +9,19 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Connections that a firewall or NAT has forgotten: their packets vanish without a reset, and new
- * connections work. For nodes on the loopback of a network namespace of the tests' own.
+ * Simulates a firewall or NAT that has dropped its connection state: packets of existing
+ * connections are discarded without a reset, while new connections work. The nodes must run on the
+ * loopback interface of the tests' private network namespace.
  */
 public final class SilentConnections implements AutoCloseable {
 
-  /** Ports of this end and the other, and the process that has this end. */
+  /**
+   * Matches the local port, the remote port and the owning process ID in the output of {@code ss}.
+   */
   private static final Pattern SOCKET =
       Pattern.compile(":(\\d+)\\s+\\S+:(\\d+)\\s+users:.*?pid=(\\d+)");
 
-  private record Ends(int from, int to) {}
+  private record PortPair(int from, int to) {}
 
   private SilentConnections() {}
 
@@ -32,25 +35,26 @@ public final class SilentConnections implements AutoCloseable {
   }
 
   /**
-   * What {@code from} sends to {@code to} on any connection that they have now does not arrive;
-   * returns how many connections that are.
+   * Drops all packets from {@code from} to {@code to} on their existing connections, and returns
+   * the number of affected connections.
    */
-  public int swallow(ClusterNode from, ClusterNode to) {
-    Map<Ends, Long> owners = new HashMap<>();
+  public int blackhole(ClusterNode from, ClusterNode to) {
+    Map<PortPair, Long> owners = new HashMap<>();
     SOCKET
         .matcher(Shell.script("ss -Htnp state established"))
         .results()
         .forEach(
             socket ->
                 owners.put(
-                    new Ends(Integer.parseInt(socket.group(1)), Integer.parseInt(socket.group(2))),
+                    new PortPair(
+                        Integer.parseInt(socket.group(1)), Integer.parseInt(socket.group(2))),
                     Long.parseLong(socket.group(3))));
     List<String> lost = new ArrayList<>();
     owners.forEach(
-        (ends, owner) -> {
-          Long other = owners.get(new Ends(ends.to(), ends.from()));
+        (ports, owner) -> {
+          Long other = owners.get(new PortPair(ports.to(), ports.from()));
           if (owner == from.pid() && other != null && other == to.pid()) {
-            lost.add(ends.from() + " . " + ends.to());
+            lost.add(ports.from() + " . " + ports.to());
           }
         });
     if (!lost.isEmpty()) {

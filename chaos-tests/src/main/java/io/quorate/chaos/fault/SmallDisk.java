@@ -4,33 +4,34 @@ import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A file system of a few megabytes mounted on a folder; it can be filled up and freed again. */
+/** A tmpfs of a few megabytes that is mounted on a directory and can be filled and freed again. */
 public final class SmallDisk implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final DiskFiller filler;
 
-  private SmallDisk(Path folder) {
-    this.folder = folder;
-    this.filler = new DiskFiller(folder);
+  private SmallDisk(Path directory) {
+    this.directory = directory;
+    this.filler = new DiskFiller(directory);
   }
 
-  public static SmallDisk mount(Path folder, int megabytes) {
-    Shell.run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "none", folder.toString());
-    return new SmallDisk(folder);
+  public static SmallDisk mount(Path directory, int megabytes) {
+    Shell.run(
+        "mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "none", directory.toString());
+    return new SmallDisk(directory);
   }
 
-  /** Writes until nothing more fits. */
+  /** Writes until the file system is full. */
   public void fill() throws IOException {
     filler.fill();
   }
 
-  /** Gives back all that {@link #fill} took. */
+  /** Releases the space that {@link #fill} allocated. */
   public void free() throws IOException {
     filler.free();
   }
 
   @Override
   public void close() {
-    Shell.run("umount", folder.toString());
+    Shell.run("umount", directory.toString());
   }
 }

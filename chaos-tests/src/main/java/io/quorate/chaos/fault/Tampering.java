@@ -10,20 +10,23 @@ import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** Intact files with the wrong data in them, as a bug or a hand would leave them. */
+/**
+ * Writes incorrect data into a node's state while keeping the files valid, as a bug or a manual
+ * edit would.
+ */
 public final class Tampering {
-  /** Of a key's record: see {@link io.quorate.store.Keyspace}. */
-  private static final int VERSION_AT = 16;
+  /** The offset of the version in a key's stored record; see {@link io.quorate.store.Keyspace}. */
+  private static final int VERSION_OFFSET = 16;
 
   private Tampering() {}
 
   /**
-   * Raises the version of a key in the state of a node that does not run.
+   * Raises the version of a key in the state of a stopped node.
    *
-   * @param group the node's folder of its group
+   * @param group the directory of the node's replication group
    */
   public static void raiseVersion(Path group, String key) {
-    change(group, key, VERSION_AT);
+    change(group, key, VERSION_OFFSET);
   }
 
   /** Changes the last byte of a key's value. */
@@ -31,11 +34,11 @@ public final class Tampering {
     change(group, key, -1);
   }
 
-  private static void change(Path group, String key, int at) {
+  private static void change(Path group, String key, int offset) {
     try (RocksStore store = new StateDirectory(group.resolve("state")).open(StoreOptions.SMALL)) {
       Bytes name = Bytes.utf8(key);
       byte[] record = Objects.requireNonNull(store.get(ColumnFamily.KV, name)).array().clone();
-      record[at < 0 ? record.length + at : at] ^= 1;
+      record[offset < 0 ? record.length + offset : offset] ^= 1;
       var batch = new Batch(store, 0, 0, 0, 0, new RecordHasher());
       batch.put(ColumnFamily.KV, name, Bytes.wrap(record));
       var _ = store.write(batch);

@@ -4,42 +4,51 @@ import io.quorate.harness.os.Shell;
 import java.nio.file.Path;
 
 /**
- * A folder that takes no writes, with all that is in it, also through files that are open already:
- * what a disk that was remounted read-only looks like to a process.
+ * Makes a directory and its contents reject all writes, even through files that are already open.
+ * To a process, this looks like a file system that was remounted read-only.
  */
 public final class UnwritableDirectory implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
 
-  private UnwritableDirectory(Path folder) {
-    this.folder = folder;
+  private UnwritableDirectory(Path directory) {
+    this.directory = directory;
   }
 
-  public static UnwritableDirectory make(Path folder) {
-    withAllInIt("+i", folder);
-    return makeWithoutFiles(folder);
+  public static UnwritableDirectory make(Path directory) {
+    chattrRecursively("+i", directory);
+    return makeWithoutFiles(directory);
   }
 
-  /** No file can be created, renamed or deleted there; those that exist take writes. */
-  public static UnwritableDirectory makeWithoutFiles(Path folder) {
-    Shell.run("chattr", "+i", folder.toString());
-    return new UnwritableDirectory(folder);
+  /**
+   * Prevents creating, renaming and deleting files in the directory. Existing files remain
+   * writable.
+   */
+  public static UnwritableDirectory makeWithoutFiles(Path directory) {
+    Shell.run("chattr", "+i", directory.toString());
+    return new UnwritableDirectory(directory);
   }
 
-  /** Whether the file system of the tests knows such folders, and we may make them. */
+  /**
+   * Returns whether the test file system supports the immutable attribute and this process may set
+   * it.
+   */
   static boolean isPossible() {
     return Shell.works(
         "sh", "-c", "d=$(mktemp -d -p target) && chattr +i $d && chattr -i $d && rmdir $d");
   }
 
-  /** Takes writes again. */
+  /** Makes the directory and its contents writable again. */
   @Override
   public void close() {
-    withAllInIt("-i", folder);
-    Shell.run("chattr", "-i", folder.toString());
+    chattrRecursively("-i", directory);
+    Shell.run("chattr", "-i", directory.toString());
   }
 
-  /** It complains of files that vanish meanwhile. */
-  private static void withAllInIt(String flag, Path folder) {
-    var _ = Shell.works("chattr", "-Rf", flag, folder.toString());
+  /**
+   * Runs {@code chattr} recursively. Ignores the exit status, because {@code chattr} fails if a
+   * file is deleted concurrently.
+   */
+  private static void chattrRecursively(String flag, Path directory) {
+    var _ = Shell.works("chattr", "-Rf", flag, directory.toString());
   }
 }

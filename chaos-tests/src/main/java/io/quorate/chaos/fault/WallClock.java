@@ -15,22 +15,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Wall clocks of single nodes that jump while they run, by a library (lab/skewclock.c) that is
- * loaded before the JVM's own. Their monotonic clocks and waits stay right.
+ * Skews the wall clocks of individual running nodes by preloading a library ({@code
+ * lab/skewclock.c}) into their JVMs. Monotonic clocks and timed waits are not affected.
  */
 public final class WallClock {
-  private final Path folder;
+  private final Path directory;
   private final Path library;
 
-  private WallClock(Path folder, Path library) {
-    this.folder = folder;
+  private WallClock(Path directory, Path library) {
+    this.directory = directory;
     this.library = library;
   }
 
-  /** Compiles the library into {@code folder}. */
-  public static WallClock compile(Path folder) throws IOException {
-    Files.createDirectories(folder);
-    var library = folder.resolve("skewclock.so").toAbsolutePath();
+  /** Compiles the library into {@code directory}. */
+  public static WallClock compile(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    var library = directory.resolve("skewclock.so").toAbsolutePath();
     Shell.run(
         "gcc",
         "-O2",
@@ -40,26 +40,29 @@ public final class WallClock {
         library.toString(),
         Path.of("lab", "skewclock.c").toAbsolutePath().toString(),
         "-ldl");
-    return new WallClock(folder, library);
+    return new WallClock(directory, library);
   }
 
-  /** The variables of a node's process; see {@code ClusterBuilder.environment}. */
+  /**
+   * Adds the variables that load the library to a node's environment. Pass this method to {@code
+   * ClusterBuilder.environment}.
+   */
   public Map<String, String> environment(Map<String, String> given) {
     var node = given.getOrDefault("NODE", "");
     write(file(node), Duration.ZERO);
-    var ours = new HashMap<>(given);
-    ours.put("LD_PRELOAD", library.toString());
-    ours.put("SKEW_FILE", file(node).toString());
-    return ours;
+    var variables = new HashMap<>(given);
+    variables.put("LD_PRELOAD", library.toString());
+    variables.put("SKEW_FILE", file(node).toString());
+    return variables;
   }
 
-  /** From now on the node's wall clock is {@code offset} ahead of the truth. */
+  /** Sets the node's wall clock to run {@code offset} ahead of real time. */
   public void set(ClusterNode node, Duration offset) {
     write(file(node.name()), offset);
   }
 
   private Path file(String node) {
-    return folder.resolve(node + ".skew").toAbsolutePath();
+    return directory.resolve(node + ".skew").toAbsolutePath();
   }
 
   private static void write(Path file, Duration offset) {

@@ -1,7 +1,7 @@
 /**
- * What goes wrong, on purpose: dead and frozen processes, cut and lossy networks, wrong clocks,
- * full disks. Whatever makes the faults is here, and faults that single tests need; those that can
- * be composed are in {@link io.quorate.chaos.nemesis}.
+ * Fault injection mechanisms: killed and paused processes, network partitions and packet loss,
+ * clock skew, and full disks. This package also contains faults that only individual tests use.
+ * Faults that can be combined at random are in {@link io.quorate.chaos.nemesis}.
  */
 @NullMarked
 package io.quorate.chaos.fault;

@@ -9,32 +9,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * How long no write can be acknowledged: the time from a moment to the first acknowledgement of a
- * write that was started after it, with a new write every few milliseconds.
+ * Measures how long writes are unavailable. It starts a new write every few milliseconds and
+ * reports the time until the first acknowledgment.
  */
 public final class FirstWrite {
-  private static final long EVERY_MS = 3;
+  private static final long INTERVAL_MS = 3;
   private static final String KEY = "chaos/first-write";
 
   private FirstWrite() {}
 
   /**
-   * Begins to write at once and answers the time from {@code start} (of System.nanoTime).
+   * Starts writing immediately and returns the time from {@code start}, a {@link System#nanoTime}
+   * value, to the first acknowledgment.
    *
-   * @throws AssertionError when none succeeds within {@code bound}
+   * @throws AssertionError if no write succeeds within {@code timeout}
    */
-  public static Duration after(long start, QuorateClient client, Duration bound) {
-    AsyncKv kv = client.kv().withTimeout(bound).async();
+  public static Duration after(long start, QuorateClient client, Duration timeout) {
+    AsyncKv kv = client.kv().withTimeout(timeout).async();
     var acknowledged = new CompletableFuture<Long>();
-    while (System.nanoTime() - start < bound.toNanos()) {
+    while (System.nanoTime() - start < timeout.toNanos()) {
       var _ =
           kv.put(KEY, Long.toString(System.nanoTime()))
               .thenAccept(result -> acknowledged.complete(System.nanoTime()));
       try {
-        var end = acknowledged.get(EVERY_MS, TimeUnit.MILLISECONDS);
+        var end = acknowledged.get(INTERVAL_MS, TimeUnit.MILLISECONDS);
         return Duration.ofNanos(end - start);
       } catch (TimeoutException notYet) {
-        // The next write is due.
+        // No acknowledgment yet; start the next write.
       } catch (ExecutionException e) {
         throw new AssertionError(e.getCause());
       } catch (InterruptedException e) {
@@ -42,6 +43,6 @@ public final class FirstWrite {
         throw new AssertionError("interrupted", e);
       }
     }
-    throw new AssertionError("no write was acknowledged within " + bound.toMillis() + " ms");
+    throw new AssertionError("no write was acknowledged within " + timeout.toMillis() + " ms");
   }
 }

@@ -17,18 +17,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A counter in one key that several threads increment, each by reading it and writing one more if
- * nobody was faster. A write whose fate is unknown is resolved: it counts exactly if it was
- * applied.
+ * Increments a counter in one key from several threads, using a read followed by a conditional
+ * write. A write with an unknown outcome is resolved, and counts only if it was applied.
  */
 public final class Increments {
   private final QuorateClient client;
   private final Kv kv;
   private final String key;
   private final Step step;
-  private final AtomicInteger left;
+  private final AtomicInteger remaining;
 
-  /** One attempt to write {@code next} over the version seen; false: somebody was faster. */
+  /**
+   * One attempt to write {@code next} if the key still has the given version. The attempt returns
+   * false on a conflict.
+   */
   @FunctionalInterface
   private interface Step {
     boolean attempt(Kv kv, String key, long version, long next);
@@ -39,7 +41,7 @@ public final class Increments {
     this.kv = client.kv();
     this.key = key;
     this.step = step;
-    this.left = new AtomicInteger(count);
+    this.remaining = new AtomicInteger(count);
   }
 
   public static Increments byCompareAndSet(QuorateClient client, String key, int count) {
@@ -50,7 +52,7 @@ public final class Increments {
     return new Increments(client, key, count, Increments::transact);
   }
 
-  /** Does them all, by {@code threads} threads. */
+  /** Performs all increments with the given number of threads, and blocks until they are done. */
   public void run(int threads) throws Exception {
     try (var executor = Executors.newFixedThreadPool(threads)) {
       var running = new ArrayList<Future<?>>();
@@ -58,13 +60,13 @@ public final class Increments {
         running.add(
             executor.submit(
                 () -> {
-                  while (left.getAndDecrement() > 0) {
+                  while (remaining.getAndDecrement() > 0) {
                     incrementOnce();
                   }
                 }));
       }
-      for (var each : running) {
-        each.get();
+      for (var future : running) {
+        future.get();
       }
     }
   }
@@ -72,9 +74,9 @@ public final class Increments {
   private void incrementOnce() {
     while (true) {
       try {
-        var seen = kv.get(key).kv();
-        long version = seen.map(pair -> pair.version()).orElse(0L);
-        long value = seen.map(pair -> Long.parseLong(pair.valueString())).orElse(0L);
+        var current = kv.get(key).kv();
+        long version = current.map(pair -> pair.version()).orElse(0L);
+        long value = current.map(pair -> Long.parseLong(pair.valueString())).orElse(0L);
         if (step.attempt(kv, key, version, value + 1)) {
           return;
         }
@@ -100,12 +102,15 @@ public final class Increments {
     }
   }
 
-  // A transaction whose comparison failed was carried out too, but wrote nothing.
+  // A transaction whose comparison failed also counts as applied, but it wrote nothing.
   private static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution
             .result()
-            .map(result -> !(result instanceof OpResult.Transaction each) || each.succeeded())
+            .map(
+                result ->
+                    !(result instanceof OpResult.Transaction transaction)
+                        || transaction.succeeded())
             .orElse(true);
   }
 
@@ -113,7 +118,7 @@ public final class Increments {
     try {
       kv.put(key, Long.toString(next), PutOptions.defaults().ifVersion(version));
       return true;
-    } catch (PreconditionFailedException faster) {
+    } catch (PreconditionFailedException e) {
       return false;
     }
   }
@@ -125,7 +130,7 @@ public final class Increments {
     return kv.transaction(transaction).succeeded();
   }
 
-  /** What the counter says now. */
+  /** Returns the current value of the counter. */
   public long value() {
     return kv.get(key).valueString().map(Long::parseLong).orElse(0L);
   }

@@ -11,11 +11,11 @@ import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * What the writers of unique keys were told about each write: done, surely not done, or unknown.
- * The value of a key follows from the key, so that only keys are remembered. Thread-safe.
+ * Records the outcome of each write to a unique key: acknowledged, definitely not applied, or
+ * unknown. Values are derived from keys, so only the keys are stored. Thread-safe.
  */
 public final class Ledger {
-  private static final int SHOWN = 5;
+  private static final int MAX_REPORTED_FAILURES = 5;
 
   private final UnaryOperator<String> valueOf;
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -31,10 +31,10 @@ public final class Ledger {
     acknowledged.add(key);
   }
 
-  /** Files a failed write by what its failure says of it. */
+  /** Records a failed write as rejected or unknown, according to the exception's outcome. */
   void failed(String key, QuorateException failure) {
     (failure.outcome() == Outcome.UNKNOWN ? unknown : refused).add(key);
-    if (failures.incrementAndGet() <= SHOWN) {
+    if (failures.incrementAndGet() <= MAX_REPORTED_FAILURES) {
       Report.line(
           "%s %s %s: %s %s",
           key,
@@ -53,18 +53,18 @@ public final class Ledger {
     return unknown.size();
   }
 
-  public int refusedCount() {
+  public int rejectedCount() {
     return refused.size();
   }
 
-  /** Begins the comparison with all that {@code node} has. */
+  /** Starts an audit that compares this ledger with the contents of {@code node}. */
   Audit audit(String node) {
     return new Audit(node);
   }
 
   /**
-   * Sees every pair that a node has, and then knows: every acknowledged one is there, no refused
-   * one is, and there is nothing that nobody wrote. For one thread.
+   * Consumes every key-value pair of a node and verifies that all acknowledged writes are present,
+   * no rejected write is present, and every value was written by a client. Not thread-safe.
    */
   final class Audit implements BiConsumer<String, String> {
     private final String node;
@@ -82,14 +82,14 @@ public final class Ledger {
       }
       if (!value.equals(valueOf.apply(key))
           || !(acknowledged.contains(key) || unknown.contains(key))) {
-        throw new AssertionError(node + " has " + key + " with a value that nobody wrote");
+        throw new AssertionError(node + " has " + key + " with a value that no client wrote");
       }
     }
 
     void finish() {
       if (!missing.isEmpty()) {
         throw new AssertionError(
-            "%s lost %d acknowledged writes, among them %s (%s)"
+            "%s lost %d acknowledged writes, including %s (%s)"
                 .formatted(node, missing.size(), missing.iterator().next(), Ledger.this));
       }
     }
@@ -97,7 +97,7 @@ public final class Ledger {
 
   @Override
   public String toString() {
-    return "%d acknowledged, %d unknown, %d refused"
+    return "%d acknowledged, %d unknown, %d rejected"
         .formatted(acknowledged.size(), unknown.size(), refused.size());
   }
 }

@@ -16,17 +16,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writers that go on and on, each write to a key of its own, through one client and without any
- * code for failures. What they were told stands in the {@link Ledger}.
+ * Writes unique keys continuously from several threads that share one client and do no error
+ * handling of their own. The {@link Ledger} records the outcome of every write.
  */
 public final class Load implements AutoCloseable {
   private static final AtomicInteger RUNS = new AtomicInteger();
-  private static final Duration SCAN = Duration.ofSeconds(Scale.of(60, 900));
+  private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(Scale.of(60, 900));
 
   private final String prefix = "load/" + RUNS.incrementAndGet() + "/";
   private final Payload payload;
   private final Ledger ledger;
-  private final LongestGap silence = new LongestGap();
+  private final LongestGap longestGap = new LongestGap();
   private final Kv kv;
   private final List<Thread> writers = new ArrayList<>();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -39,8 +39,8 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Starts {@code writers} threads, whose values are a little larger than {@code valueBytes} and do
-   * not compress.
+   * Starts {@code writers} threads that write incompressible values slightly larger than {@code
+   * valueBytes}.
    */
   public static Load start(QuorateClient client, int writers, int valueBytes) {
     var load = new Load(client, valueBytes);
@@ -69,7 +69,7 @@ public final class Load implements AutoCloseable {
     try {
       kv.put(key, payload.apply(key));
       ledger.acknowledged(key);
-      silence.interrupted();
+      longestGap.endGap();
     } catch (QuorateException e) {
       ledger.failed(key, e);
     }
@@ -79,22 +79,22 @@ public final class Load implements AutoCloseable {
     return ledger;
   }
 
-  /** How long there was no acknowledgement to any writer. */
-  public LongestGap silence() {
-    return silence;
+  /** Returns the tracker of the longest interval in which no write was acknowledged. */
+  public LongestGap longestGap() {
+    return longestGap;
   }
 
-  /** Waits until {@code count} further writes are acknowledged. */
+  /** Blocks until {@code count} more writes are acknowledged. */
   public void awaitAcknowledged(int count) {
-    var goal = ledger.acknowledgedCount() + count;
+    var target = ledger.acknowledgedCount() + count;
     Await.until(
         count + " more writes are acknowledged",
-        Cluster.SOON,
-        () -> ledger.acknowledgedCount() >= goal,
+        Cluster.TIMEOUT,
+        () -> ledger.acknowledgedCount() >= target,
         () -> ledger + ", " + failure.get());
   }
 
-  /** Ends the writers; each finishes what it is at. */
+  /** Stops the writers and waits for their in-flight writes to finish. */
   public void stop() {
     stopped = true;
     try {
@@ -103,7 +103,7 @@ public final class Load implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while the writers end", e);
+      throw new IllegalStateException("interrupted while waiting for the writers to stop", e);
     }
     var failed = failure.get();
     if (failed != null) {
@@ -112,21 +112,22 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Reads everything back: in one linearizable scan, and from each node that is up once their
-   * states are equal. Call it after {@link #stop}.
+   * Audits the ledger against a linearizable scan, and then against each running node once their
+   * states have converged. Must be called after {@link #stop}.
    */
   public void verify(Cluster cluster) {
     var audit = ledger.audit("a linearizable scan");
-    var now = cluster.client().kv(); // the cluster may be another one than that of the writers
-    try (var cursor = now.withTimeout(SCAN).scan(ScanOptions.prefix(Bytes.utf8(prefix)))) {
+    var reader = cluster.client().kv(); // may differ from the writers' cluster
+    try (var cursor =
+        reader.withTimeout(SCAN_TIMEOUT).scan(ScanOptions.prefix(Bytes.utf8(prefix)))) {
       cursor.forEach(pair -> audit.accept(pair.keyString(), pair.valueString()));
     }
     audit.finish();
     cluster.awaitEqualDigests();
-    for (var node : cluster.withData()) {
-      var auditOfNode = ledger.audit(node.name());
-      node.direct().scan(prefix, SCAN, auditOfNode);
-      auditOfNode.finish();
+    for (var node : cluster.dataNodes()) {
+      var nodeAudit = ledger.audit(node.name());
+      node.direct().scan(prefix, SCAN_TIMEOUT, nodeAudit);
+      nodeAudit.finish();
     }
   }
 

@@ -3,7 +3,7 @@ package io.quorate.chaos.load;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 
-/** The longest time in which nothing was acknowledged. Thread-safe. */
+/** Tracks the longest interval between two acknowledged writes. Thread-safe. */
 public final class LongestGap {
   @GuardedBy("this")
   private long last = System.nanoTime();
@@ -11,17 +11,20 @@ public final class LongestGap {
   @GuardedBy("this")
   private long longest;
 
-  synchronized void interrupted() {
+  synchronized void endGap() {
     var now = System.nanoTime();
     longest = Math.max(longest, now - last);
     last = now;
   }
 
-  /** The longest since the last call, one that is still going on included. */
+  /**
+   * Returns the longest gap since the previous call, including a gap that is still open, and resets
+   * the maximum.
+   */
   public synchronized Duration longest() {
-    interrupted();
-    var answer = Duration.ofNanos(longest);
+    endGap();
+    var result = Duration.ofNanos(longest);
     longest = 0;
-    return answer;
+    return result;
   }
 }

@@ -3,7 +3,10 @@ package io.quorate.chaos.load;
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 
-/** The value of a key: the key, and bytes that cannot be compressed and follow from it. */
+/**
+ * Derives the value for a key: the key itself, followed by incompressible pseudorandom text seeded
+ * by the key.
+ */
 record Payload(int bytes) implements UnaryOperator<String> {
   private static final char[] LETTERS =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".toCharArray();
@@ -15,10 +18,10 @@ record Payload(int bytes) implements UnaryOperator<String> {
     var random = new SplittableRandom(key.hashCode());
     var text = new StringBuilder(key.length() + 1 + bytes).append(key).append(' ');
     while (text.length() < key.length() + 1 + bytes) {
-      var drawn = random.nextLong();
+      var bits = random.nextLong();
       for (var i = 0; i < LETTERS_PER_DRAW; i++) {
-        text.append(LETTERS[(int) (drawn & (LETTERS.length - 1))]);
-        drawn >>>= LETTER_BITS;
+        text.append(LETTERS[(int) (bits & (LETTERS.length - 1))]);
+        bits >>>= LETTER_BITS;
       }
     }
     return text.toString();

@@ -1,41 +1,44 @@
 package io.quorate.chaos.nemesis;
 
 /**
- * What a fault takes out at most.
+ * The worst-case effect of a fault on a cluster.
  *
- * @param silenced nodes that do not answer, or not one another, at the same time
- * @param deprived nodes that lose, for good, what they had acknowledged
- * @param minority as many nodes as a cluster can do without are silenced beside these
+ * @param unavailable the number of nodes that are unresponsive or partitioned at the same time
+ * @param losingData the number of nodes that permanently lose data that they had acknowledged
+ * @param minority whether the largest tolerable minority is unavailable in addition to those nodes
  */
-public record FaultImpact(int silenced, int deprived, boolean minority) {
-  /** A node is silent for a while and keeps everything. */
+public record FaultImpact(int unavailable, int losingData, boolean minority) {
+  /** One node is temporarily unavailable and keeps its data. */
   public static final FaultImpact ONE = new FaultImpact(1, 0, false);
 
-  /** The largest minority, one node of three and two of five. */
+  /** The largest minority is unavailable: one node of three, or two of five. */
   public static final FaultImpact MINORITY = new FaultImpact(0, 0, true);
 
-  /** Nobody is silent for longer than it takes to find another leader. */
+  /** No node is unavailable for longer than a leader election takes. */
   public static final FaultImpact NONE = new FaultImpact(0, 0, false);
 
   public static final FaultImpact ALL = new FaultImpact(Short.MAX_VALUE, 0, false);
 
-  /** A node loses its data. */
-  public static final FaultImpact DATA_OF_ONE = new FaultImpact(1, 1, false);
+  /** One node is unavailable and loses its data. */
+  public static final FaultImpact ONE_WITH_DATA_LOSS = new FaultImpact(1, 1, false);
 
   public FaultImpact plus(FaultImpact other) {
     return new FaultImpact(
-        silenced + other.silenced + (minority && other.minority ? 1 : 0),
-        deprived + other.deprived,
+        unavailable + other.unavailable + (minority && other.minority ? 1 : 0),
+        losingData + other.losingData,
         minority || other.minority);
   }
 
-  /** Whether a majority of {@code nodes} can go on. */
-  public boolean leavesMajority(int nodes) {
-    return silenced <= (minority ? 0 : (nodes - 1) / 2);
+  /** Returns whether a majority of a cluster of {@code nodes} nodes remains available. */
+  public boolean preservesMajority(int nodes) {
+    return unavailable <= (minority ? 0 : (nodes - 1) / 2);
   }
 
-  /** Whether everything acknowledged is still on a node of every majority of {@code nodes}. */
-  public boolean leavesData(int nodes) {
-    return deprived <= (nodes - 1) / 2;
+  /**
+   * Returns whether every majority of a cluster of {@code nodes} nodes still includes a node with
+   * all acknowledged writes.
+   */
+  public boolean preservesData(int nodes) {
+    return losingData <= (nodes - 1) / 2;
   }
 }

@@ -3,40 +3,46 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.fault.Privileges;
 import java.util.Optional;
 
-/** By what a fault is made; a cluster must be built for it. */
+/**
+ * The mechanism that injects a fault. The cluster must be set up for the mechanism before it
+ * starts.
+ */
 public enum FaultMechanism {
-  /** Signals, and files of nodes that are down. */
+  /** Process signals, and changes to the files of stopped nodes. */
   PROCESS,
-  /** Calls of the administrator. */
+  /** Calls to the admin API. */
   ADMIN,
-  /** Packet filters between namespaces. */
+  /** Packet filters between network namespaces. */
   NETWORK,
-  /** A file system of its own for each node. */
+  /** A separate file system for each node. */
   DISK,
-  /** The same, and the kernel's bounds on what a process writes to it. */
+  /** A separate file system for each node, with a cgroup limit on its write rate. */
   SLOW_DISK,
-  /** The kernel's bounds on the processor time of a process. */
-  PROCESSOR,
-  /** Wall clocks that can be shifted. */
+  /** A cgroup limit on the CPU time of a process. */
+  CPU,
+  /** A preloaded library that skews wall clocks. */
   CLOCK;
 
-  /** What it is a variety of: two faults of one family do not strike at the same time. */
+  /**
+   * Returns the family of this mechanism. Two faults of the same family are never active at the
+   * same time.
+   */
   public FaultMechanism family() {
     return switch (this) {
       case SLOW_DISK -> DISK;
-      case PROCESSOR -> PROCESS;
+      case CPU -> PROCESS;
       case PROCESS, ADMIN, NETWORK, DISK, CLOCK -> this;
     };
   }
 
-  /** Why it cannot be used on this machine; empty = it can. */
+  /** Returns why this mechanism is unavailable on this machine, or empty if it is available. */
   public Optional<String> missing() {
     return switch (this) {
       case PROCESS, ADMIN -> Optional.empty();
       case NETWORK -> Privileges.missingForNetworks();
       case DISK -> Privileges.missingForDisks();
       case SLOW_DISK -> Privileges.missingForSlowDisks();
-      case PROCESSOR -> Privileges.missingForStarvation();
+      case CPU -> Privileges.missingForStarvation();
       case CLOCK -> Privileges.missingForClocks();
     };
   }

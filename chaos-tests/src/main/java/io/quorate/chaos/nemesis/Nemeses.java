@@ -3,16 +3,16 @@ package io.quorate.chaos.nemesis;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All kinds of faults. */
+/** The registry of all nemeses. */
 public final class Nemeses {
   private static final List<Nemesis> ALL =
       Stream.of(
-              Processes.all(),
-              Transfers.all(),
-              Networks.all(),
-              Disks.all(),
-              Clocks.all(),
-              Administration.all())
+              ProcessNemeses.all(),
+              FullSyncNemeses.all(),
+              NetworkNemeses.all(),
+              DiskNemeses.all(),
+              ClockNemeses.all(),
+              AdminNemeses.all())
           .flatMap(List::stream)
           .toList();
 
@@ -26,6 +26,9 @@ public final class Nemeses {
     return ALL.stream()
         .filter(nemesis -> nemesis.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("no nemesis " + name + " in " + ALL));
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "unknown nemesis " + name + "; expected one of " + ALL));
   }
 }

@@ -4,57 +4,66 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A kind of fault.
+ * A named kind of fault that a test can inject and heal, like a Jepsen nemesis.
  *
- * @param lasting how long it is kept up at least once it has struck
- * @param errors regular expressions of the errors that it makes nodes log, which docs/errors.md
- *     explains
+ * @param minDuration the minimum time for which the fault stays active
+ * @param errors regular expressions for the errors that nodes are expected to log during the fault;
+ *     {@code docs/errors.md} explains them
  */
 public record Nemesis(
     String name,
-    FaultMechanism means,
-    FaultImpact toll,
-    Duration lasting,
+    FaultMechanism mechanism,
+    FaultImpact impact,
+    Duration minDuration,
     List<String> errors,
-    Strike strike) {
-  /** Beyond an election time-out of preset {@code ci}, and time for some packets to be lost. */
-  private static final Duration BY_AND_BY = Duration.ofSeconds(3);
+    Injector injector) {
+  /**
+   * The minimum duration of a gradual fault. It exceeds the election timeout of the {@code ci}
+   * preset and leaves time for some packets to be lost.
+   */
+  private static final Duration GRADUAL_DURATION = Duration.ofSeconds(3);
 
-  /** Makes something go wrong, and answers how it is mended. */
+  /** Injects a fault and returns the action that heals it. */
   @FunctionalInterface
-  public interface Strike {
-    Mending on(NemesisContext arena) throws Exception;
+  public interface Injector {
+    Healer inject(NemesisContext context) throws Exception;
   }
 
-  /** Ends a fault; afterwards the nodes only need time. */
+  /** Heals a fault. Afterward, the nodes recover without further intervention. */
   @FunctionalInterface
-  public interface Mending {
-    void mend() throws Exception;
+  public interface Healer {
+    void heal() throws Exception;
   }
 
   public Nemesis {
     errors = List.copyOf(errors);
   }
 
-  static Nemesis of(String name, FaultMechanism means, FaultImpact toll, Strike strike) {
-    return new Nemesis(name, means, toll, Duration.ZERO, List.of(), strike);
+  static Nemesis of(String name, FaultMechanism mechanism, FaultImpact impact, Injector injector) {
+    return new Nemesis(name, mechanism, impact, Duration.ZERO, List.of(), injector);
   }
 
-  /** One that works by and by, and shows nothing in the moment that workloads take. */
+  /**
+   * Returns a copy that stays active for a few seconds. This suits faults whose effect builds up
+   * slowly, and which the workloads would otherwise finish too quickly to notice.
+   */
   Nemesis gradual() {
-    return new Nemesis(name, means, toll, BY_AND_BY, errors, strike);
+    return new Nemesis(name, mechanism, impact, GRADUAL_DURATION, errors, injector);
   }
 
-  Nemesis provoking(List<String> regexes) {
-    return new Nemesis(name, means, toll, lasting, regexes, strike);
+  Nemesis withExpectedErrors(List<String> regexes) {
+    return new Nemesis(name, mechanism, impact, minDuration, regexes, injector);
   }
 
-  /** Whether the two may strike at the same time in a cluster of so many nodes. */
-  public boolean joins(Nemesis other, int nodes) {
-    var both = toll.plus(other.toll);
-    return means.family() != other.means.family()
-        && both.leavesData(nodes)
-        && both.leavesMajority(nodes);
+  /**
+   * Returns whether this nemesis and {@code other} may be active at the same time in a cluster of
+   * the given size.
+   */
+  public boolean canOverlap(Nemesis other, int nodes) {
+    var combined = impact.plus(other.impact);
+    return mechanism.family() != other.mechanism.family()
+        && combined.preservesData(nodes)
+        && combined.preservesMajority(nodes);
   }
 
   @Override

@@ -13,10 +13,11 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * What a nemesis strikes: the cluster, and what was built to hurt it. For one thread.
+ * The cluster that a nemesis acts on, and the fault injection resources set up for it. Not
+ * thread-safe.
  *
- * @param journal takes what a strike has to say of itself
- * @param busy nodes that a fault has hold of; none at first
+ * @param journal the consumer of messages that a nemesis adds to the test report
+ * @param reserved the nodes that an active fault has reserved; initially empty
  */
 public record NemesisContext(
     Cluster cluster,
@@ -25,43 +26,46 @@ public record NemesisContext(
     Map<ClusterNode, LoopDisk> disks,
     Optional<WallClock> clock,
     Consumer<String> journal,
-    Set<ClusterNode> busy) {
+    Set<ClusterNode> reserved) {
 
-  /** The leader; if a fault has it already, another node. It is the caller's until released. */
-  ClusterNode takeLeader() {
+  /**
+   * Reserves and returns the leader, or another node if a fault has already reserved the leader.
+   * The caller must release the node.
+   */
+  ClusterNode reserveLeader() {
     var leader = cluster.leader();
-    return busy.contains(leader) ? takeFollower() : taken(leader);
+    return reserved.contains(leader) ? reserveFollower() : reserve(leader);
   }
 
-  /** A node that does not lead, while there is one. */
-  ClusterNode takeFollower() {
+  /** Reserves and returns a random follower, or the leader if no follower is free. */
+  ClusterNode reserveFollower() {
     var leader = cluster.leader();
-    var free = cluster.nodes().stream().filter(node -> !busy.contains(node)).toList();
+    var free = cluster.nodes().stream().filter(node -> !reserved.contains(node)).toList();
     var followers = free.stream().filter(node -> node != leader).toList();
-    var choice = followers.isEmpty() ? free : followers;
-    return taken(choice.get(random.nextInt(choice.size())));
+    var candidates = followers.isEmpty() ? free : followers;
+    return reserve(candidates.get(random.nextInt(candidates.size())));
   }
 
-  /** Leader or not, as it happens. */
-  ClusterNode takeAny() {
-    return random.nextInt(cluster.nodes().size()) == 0 ? takeLeader() : takeFollower();
+  /** Reserves and returns a random node, which may be the leader. */
+  ClusterNode reserveAny() {
+    return random.nextInt(cluster.nodes().size()) == 0 ? reserveLeader() : reserveFollower();
   }
 
-  private ClusterNode taken(ClusterNode node) {
-    busy.add(node);
+  private ClusterNode reserve(ClusterNode node) {
+    reserved.add(node);
     return node;
   }
 
   void release(ClusterNode node) {
-    busy.remove(node);
+    reserved.remove(node);
   }
 
-  /** Waits until somebody else leads. */
-  void awaitOtherLeader(ClusterNode than) {
+  /** Blocks until a node other than the given one is the leader. */
+  void awaitOtherLeader(ClusterNode oldLeader) {
     Await.until(
-        "another node than " + than + " leads",
-        Cluster.SOON,
-        () -> cluster.readyLeader().filter(leader -> leader != than).isPresent(),
+        "a node other than " + oldLeader + " is the leader",
+        Cluster.TIMEOUT,
+        () -> cluster.readyLeader().filter(leader -> leader != oldLeader).isPresent(),
         cluster::describe);
   }
 }

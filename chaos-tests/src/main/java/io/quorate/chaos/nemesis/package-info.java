@@ -1,16 +1,18 @@
 /**
- * Faults that strike a cluster on purpose, each with what it takes out, so that they can be
- * composed without demanding what nobody promised.
+ * Nemeses in the style of Jepsen. Each nemesis declares its impact, so that random combinations
+ * never exceed the faults that Quorate is designed to tolerate.
  *
- * <p>A {@link io.quorate.chaos.nemesis.Nemesis} strikes, and hands back how the damage is mended.
- * Its {@link io.quorate.chaos.nemesis.FaultImpact} says how many nodes it silences and how many it
- * deprives of data that they had acknowledged: never may a majority be silenced where progress is
- * expected, nor may so many be deprived that a quorum's data is gone. Two strike at once only by
- * different {@link io.quorate.chaos.nemesis.FaultMechanism}, and never at the same node: each takes
- * its victim from the {@link io.quorate.chaos.nemesis.NemesisContext} and gives it back when it is
- * mended.
+ * <p>A {@link io.quorate.chaos.nemesis.Nemesis} injects a fault and returns an action that heals
+ * it. Its {@link io.quorate.chaos.nemesis.FaultImpact} states how many nodes become unavailable and
+ * how many lose acknowledged data. A test expects progress only while a majority is available, and
+ * never destroys the data of a quorum.
  *
- * <p>What makes the faults (packet filters, file systems, clocks) is in {@link
+ * <p>Two nemeses can be active together only if they use different kinds of {@link
+ * io.quorate.chaos.nemesis.FaultMechanism}, and they never target the same node: each reserves its
+ * target in the {@link io.quorate.chaos.nemesis.NemesisContext} and releases it when the fault is
+ * healed.
+ *
+ * <p>The underlying mechanisms (packet filters, file systems and clocks) are in {@link
  * io.quorate.chaos.fault}.
  */
 @NullMarked

@@ -16,14 +16,14 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * One of the operator's clusters: its members, a spare machine, and the group that was founded
- * last. Clusters of several deployments have the same name, as those of most people do.
+ * One of the simulated operator's clusters: its members, a spare node, and the most recently
+ * bootstrapped group. All deployments use the same cluster name, as most real clusters do.
  */
 final class Deployment {
-  /** What must happen in the end, on a machine that has much else to do. */
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  /** The timeout for events that must happen eventually. It allows for a heavily loaded machine. */
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final String READY = "chaos/ready";
+  private static final String READY_KEY = "chaos/ready";
 
   private final String name;
   private final int members;
@@ -31,15 +31,18 @@ final class Deployment {
   private Cluster cluster;
   private Bytes group = Bytes.EMPTY;
 
-  Deployment(String name, int members, Path folder, SplittableRandom random) {
+  Deployment(String name, int members, Path directory, SplittableRandom random) {
     this.name = name;
     this.members = members;
     this.random = random;
     this.cluster =
-        Cluster.named(name).nodes(members).laterNodes(1).in(folder.resolve(name)).build();
+        Cluster.named(name).nodes(members).laterNodes(1).in(directory.resolve(name)).build();
   }
 
-  /** The group that the operator founded: no other may take writes here. */
+  /**
+   * Returns the ID of the group that the operator bootstrapped. No other group may accept writes in
+   * this deployment.
+   */
   Bytes group() {
     return group;
   }
@@ -52,12 +55,12 @@ final class Deployment {
     return cluster.nodes().subList(0, members);
   }
 
-  /** A machine that belongs to nothing. */
+  /** Returns a node that is not a member of any cluster. */
   ClusterNode spare() {
     return cluster.nodes().getLast();
   }
 
-  ClusterNode any(SplittableRandom from) {
+  ClusterNode randomMember(SplittableRandom from) {
     return members().get(from.nextInt(members));
   }
 
@@ -65,17 +68,17 @@ final class Deployment {
     return members().stream().map(ClusterNode::address).toList();
   }
 
-  /** The key of the configuration, with the addresses of today. */
+  /** Returns the {@code members} setting with the members' current addresses. */
   String memberList() {
     return members().stream()
         .map(node -> node.name() + "=" + node.address())
         .collect(Collectors.joining(",", "members=", ""));
   }
 
-  /** Founds it anew, with nothing on the members' disks. */
-  void found() {
+  /** Wipes all members and bootstraps a new cluster. */
+  void bootstrap() {
     startEmpty();
-    awaitFounded();
+    awaitBootstrapped();
   }
 
   void startEmpty() {
@@ -83,20 +86,23 @@ final class Deployment {
     members().forEach(this::start);
   }
 
-  void awaitFounded() {
-    cluster = cluster.metAnew();
-    awaitWhole();
-    group = cluster.client().kv().put(READY, "founded").write().token().group();
-    Report.line("  %s is group %s", name, group);
+  void awaitBootstrapped() {
+    cluster = cluster.recreateClient();
+    awaitHealthy();
+    group = cluster.client().kv().put(READY_KEY, "founded").write().token().group();
+    Report.line("  %s bootstrapped as group %s", name, group);
   }
 
-  /** Starts a member as it should be; now and then it is killed right after, and started again. */
+  /**
+   * Starts a member with the correct configuration. One time in four, kills it shortly after the
+   * start and restarts it.
+   */
   void start(ClusterNode node) {
     node.start(memberList());
     if (random.nextInt(4) == 0) {
-      var after = random.nextInt(1_000);
-      sleep(after);
-      Report.line("  kill -9 %s %d ms after its start", label(node), after);
+      var delayMs = random.nextInt(1_000);
+      sleep(delayMs);
+      Report.line("  kill -9 %s %d ms after its start", label(node), delayMs);
       if (node.isRunning()) {
         node.kill();
       }
@@ -104,13 +110,13 @@ final class Deployment {
     }
   }
 
-  /** Waits until every member serves. */
-  void awaitWhole() {
-    cluster.awaitWritable(PATIENCE);
-    cluster.awaitAllServing(PATIENCE);
+  /** Blocks until the cluster accepts writes and every member is serving. */
+  void awaitHealthy() {
+    cluster.awaitWritable(TIMEOUT);
+    cluster.awaitAllServing(TIMEOUT);
   }
 
-  /** All keys of the writers, as a linearizable scan shows them. */
+  /** Returns all keys of the writers, read with a linearizable scan. */
   Set<String> keys() {
     var keys = new HashSet<String>();
     try (var cursor = cluster.client().kv().scan(ScanOptions.prefix(Bytes.utf8(Writer.PREFIX)))) {
@@ -119,9 +125,9 @@ final class Deployment {
     return keys;
   }
 
-  /** After members moved. */
-  void meetAnew() {
-    cluster = cluster.metAnew();
+  /** Recreates the client after members have changed addresses. */
+  void recreateClient() {
+    cluster = cluster.recreateClient();
   }
 
   String label(ClusterNode node) {

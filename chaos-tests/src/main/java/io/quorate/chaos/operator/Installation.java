@@ -16,40 +16,43 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
 
-/** What an operator is in charge of: two clusters of one name, and clients that use them. */
+/**
+ * The environment that the simulated operator manages: two clusters with the same name, and the
+ * clients that write to them.
+ */
 final class Installation {
-  private static final Duration PROBE = Duration.ofMillis(500);
+  private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
-  /** So long a node that does not end by itself must go on taking no writes. */
-  private static final Duration WAITS = Duration.ofSeconds(3);
+  /** How long to verify that a misconfigured node that keeps running accepts no writes. */
+  private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(3);
 
-  private static final Pattern DECIDED = Pattern.compile("is not serving yet|is up: ");
+  private static final Pattern STARTUP_RESULT = Pattern.compile("is not serving yet|is up: ");
 
-  private final Path folder;
+  private final Path directory;
   private final List<Deployment> deployments;
   private final List<Writer> writers = new ArrayList<>();
-  private final List<String> findings = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private int clients;
 
-  Installation(Path folder, int members, int others, SplittableRandom random) {
-    this.folder = folder;
+  Installation(Path directory, int members, int otherMembers, SplittableRandom random) {
+    this.directory = directory;
     this.deployments =
         List.of(
-            new Deployment("east", members, folder, random.split()),
-            new Deployment("west", others, folder, random.split()));
+            new Deployment("east", members, directory, random.split()),
+            new Deployment("west", otherMembers, directory, random.split()));
   }
 
-  /** Founds both clusters and lets clients write to each. */
+  /** Bootstraps both clusters and starts clients that write to them. */
   void open() {
     deployments.forEach(Deployment::startEmpty);
     for (var deployment : deployments) {
-      deployment.awaitFounded();
+      deployment.awaitBootstrapped();
       connect(deployment.endpoints());
     }
     connect(east().endpoints());
   }
 
-  /** The larger one. */
+  /** Returns the larger cluster. */
   Deployment east() {
     return deployments.getFirst();
   }
@@ -58,132 +61,152 @@ final class Installation {
     return deployments.getLast();
   }
 
-  Deployment any(SplittableRandom random) {
+  Deployment randomDeployment(SplittableRandom random) {
     return deployments.get(random.nextInt(deployments.size()));
   }
 
-  /** Adds a client that writes from now on. */
+  /** Starts a new client that writes continuously to the given endpoints. */
   void connect(List<String> endpoints) {
     writers.add(new Writer("w" + ++clients, endpoints));
   }
 
-  /** Gives the clients of a cluster the addresses that it has now. */
-  void reconnect(Deployment place) {
-    for (var writer : atWork()) {
-      if (writer.group().equals(Optional.of(place.group()))) {
+  /** Replaces the clients of a cluster with clients that use its current addresses. */
+  void reconnect(Deployment deployment) {
+    for (var writer : openWriters()) {
+      if (writer.group().equals(Optional.of(deployment.group()))) {
         writer.close();
-        connect(place.endpoints());
+        connect(deployment.endpoints());
       }
     }
   }
 
-  /** The writes of all others are still owed. */
-  private List<Writer> atWork() {
+  /**
+   * Returns the writers that are still open. The acknowledged writes of closed writers are still
+   * audited.
+   */
+  private List<Writer> openWriters() {
     return writers.stream().filter(writer -> !writer.isClosed()).toList();
   }
 
-  /** Waits until every client goes on, or was told that it cannot. */
+  /** Blocks until every client completes another write or receives a wrong-cluster error. */
   void awaitProgress() {
-    atWork().forEach(Writer::awaitProgress);
+    openWriters().forEach(Writer::awaitProgress);
   }
 
-  void say(String line) {
+  void log(String line) {
     Report.line("  %s", line);
   }
 
-  void found(String finding) {
-    findings.add(finding);
+  void addViolation(String violation) {
+    violations.add(violation);
   }
 
   /**
-   * Starts a node as it should not be, and waits until it ends by itself, or has taken no writes of
-   * its own for some seconds; either way it must say why and what to do. Stops it.
+   * Starts a misconfigured node and waits until it exits or has rejected writes for a few seconds,
+   * and then kills it if necessary. In both cases the node must log the reason and a remedy.
    */
-  void startWrongly(Deployment place, ClusterNode node, String... settings) {
-    leaveWrong(place, node, settings);
+  void startMisconfigured(Deployment deployment, ClusterNode node, String... settings) {
+    startMisconfiguredAndLeaveRunning(deployment, node, settings);
     if (node.isRunning()) {
       node.kill();
     }
   }
 
-  /** As {@link #startWrongly}, and leaves it running if it waits. */
-  void leaveWrong(Deployment place, ClusterNode node, String... settings) {
+  /**
+   * Starts a misconfigured node like {@link #startMisconfigured}, but leaves it running if it does
+   * not exit.
+   */
+  void startMisconfiguredAndLeaveRunning(
+      Deployment deployment, ClusterNode node, String... settings) {
     var before = node.log().lines().size();
     node.start(settings);
     var group = firstGroup(node, before);
-    var label = place.label(node);
+    var label = deployment.label(node);
     if (group.isPresent()) {
-      say(label + " serves, group " + group.get());
-      if (!group.get().equals(place.group())) {
-        found(
-            "%s takes writes in group %s; the operator founded %s here"
-                .formatted(label, group.get(), place.group()));
+      log(label + " is serving in group " + group.get());
+      if (!group.get().equals(deployment.group())) {
+        addViolation(
+            "%s accepts writes in group %s, but the operator bootstrapped group %s"
+                .formatted(label, group.get(), deployment.group()));
       }
     } else {
       var lines = node.log().lines();
-      var refusal = refusal(label, lines.subList(Math.min(before, lines.size()), lines.size()));
-      say(label + (node.isRunning() ? " waits: " : " ended: ") + refusal.lines());
-      findings.addAll(refusal.findings());
+      var rejection = rejection(label, lines.subList(Math.min(before, lines.size()), lines.size()));
+      log(label + (node.isRunning() ? " is waiting: " : " exited: ") + rejection.lines());
+      violations.addAll(rejection.violations());
     }
   }
 
-  private static Refusal refusal(String who, List<String> lines) {
+  private static RejectionMessage rejection(String source, List<String> lines) {
     var from = 0;
     for (var i = 0; i < lines.size(); i++) {
       if (lines.get(i).matches(".*(cannot start|is not serving yet|configuration).*")) {
         from = i;
       }
     }
-    return new Refusal(who, lines.subList(from, lines.size()));
+    return new RejectionMessage(source, lines.subList(from, lines.size()));
   }
 
-  /** The group in which the node takes a write; empty when it ends, or takes none for a while. */
-  private static Optional<Bytes> firstGroup(ClusterNode node, int logged) {
-    var end = System.nanoTime() + Deployment.PATIENCE.toNanos();
-    var decided = false;
+  /**
+   * Returns the group in which the node accepts a write, or empty if the node exits or keeps
+   * rejecting writes.
+   */
+  private static Optional<Bytes> firstGroup(ClusterNode node, int linesToSkip) {
+    var end = System.nanoTime() + Deployment.TIMEOUT.toNanos();
+    var startupFinished = false;
     while (node.isRunning() && System.nanoTime() < end) {
       var group = groupOf(node);
       if (group.isPresent()) {
         return group;
       }
-      if (!decided && node.log().lines().stream().skip(logged).anyMatch(DECIDED.asPredicate())) {
-        decided = true;
-        end = System.nanoTime() + WAITS.toNanos();
+      if (!startupFinished
+          && node.log().lines().stream().skip(linesToSkip).anyMatch(STARTUP_RESULT.asPredicate())) {
+        startupFinished = true;
+        end = System.nanoTime() + OBSERVATION_PERIOD.toNanos();
       }
       Await.pause();
     }
     return Optional.empty();
   }
 
-  /** Where a write goes that is sent to this node. */
+  /**
+   * Sends a write to the node and returns the group that acknowledged it, or empty if the write
+   * failed.
+   */
   private static Optional<Bytes> groupOf(ClusterNode node) {
     try {
-      var reply = node.direct().put("probe/" + node, "written", PROBE);
+      var reply = node.direct().put("probe/" + node, "written", PROBE_TIMEOUT);
       return Optional.of(Bytes.copyOf(reply.getToken().getGroup().asReadOnlyByteBuffer()));
-    } catch (StatusRuntimeException refused) {
+    } catch (StatusRuntimeException e) {
       return Optional.empty();
     }
   }
 
-  /** Runs a command that must be refused with a reason. */
-  void commandWrongly(String... arguments) {
-    var ended = new CommandLine(folder).run(arguments);
-    say(String.join(" ", List.of(arguments)) + " → " + ended.code() + ": " + ended.err().strip());
-    if (ended.code() == 0) {
-      found("quorate " + String.join(" ", ended.command()) + " was not refused: " + ended.out());
+  /** Runs an invalid command, and records a violation unless it fails with a helpful message. */
+  void runInvalidCommand(String... arguments) {
+    var result = new CommandLine(directory).run(arguments);
+    log(String.join(" ", List.of(arguments)) + " → " + result.code() + ": " + result.err().strip());
+    if (result.code() == 0) {
+      addViolation(
+          "quorate "
+              + String.join(" ", result.command())
+              + " should have failed, but printed: "
+              + result.out());
     } else {
-      findings.addAll(
-          new Refusal("quorate " + ended.command(), ended.err().lines().toList()).findings());
+      violations.addAll(
+          new RejectionMessage("quorate " + result.command(), result.err().lines().toList())
+              .violations());
     }
   }
 
   /**
-   * Waits until every client goes on or was told, and compares what they know with what is there.
+   * Waits until every client makes progress or receives a wrong-cluster error, and then audits the
+   * clients' writes against the clusters' contents.
    *
-   * @throws AssertionError with all that is wrong
+   * @throws AssertionError if there are violations; the message lists all of them
    */
   void check() {
-    deployments.forEach(Deployment::awaitWhole);
+    deployments.forEach(Deployment::awaitHealthy);
     awaitProgress();
     for (var deployment : deployments) {
       for (var node : deployment.cluster().nodes().stream().filter(ClusterNode::isUp).toList()) {
@@ -191,33 +214,37 @@ final class Installation {
             .filter(group -> !group.equals(deployment.group()))
             .ifPresent(
                 group ->
-                    found(
-                        "%s takes writes in group %s, the others of its cluster in %s"
+                    addViolation(
+                        "%s accepts writes in group %s, but the rest of its cluster is in group %s"
                             .formatted(deployment.label(node), group, deployment.group())));
       }
     }
     var audits = writers.stream().map(Writer::audit).toList();
-    var living = new HashMap<Bytes, Set<String>>();
-    deployments.forEach(deployment -> living.put(deployment.group(), deployment.keys()));
-    audits.forEach(audit -> findings.addAll(audit.findings(living)));
-    replaceThoseThatEnded();
-    if (!findings.isEmpty()) {
-      throw new AssertionError(String.join("\n", findings));
+    var keysByGroup = new HashMap<Bytes, Set<String>>();
+    deployments.forEach(deployment -> keysByGroup.put(deployment.group(), deployment.keys()));
+    audits.forEach(audit -> violations.addAll(audit.violations(keysByGroup)));
+    replaceRejectedWriters();
+    if (!violations.isEmpty()) {
+      throw new AssertionError(String.join("\n", violations));
     }
   }
 
-  /** A client that was told of another cluster is replaced by its user, if that is true. */
-  private void replaceThoseThatEnded() {
-    for (var writer : atWork()) {
-      var told = writer.told();
-      if (told.isEmpty()) {
+  /**
+   * Replaces each client that received a wrong-cluster error, as an application would, and checks
+   * that the error was justified.
+   */
+  private void replaceRejectedWriters() {
+    for (var writer : openWriters()) {
+      var error = writer.wrongClusterError();
+      if (error.isEmpty()) {
         continue;
       }
-      say(writer + " was told: " + told.get().getMessage());
-      var own = writer.group();
+      log(writer + " received: " + error.get().getMessage());
+      var group = writer.group();
       if (writer.endpoints().size() <= east().endpoints().size()
-          && deployments.stream().anyMatch(each -> Optional.of(each.group()).equals(own))) {
-        found(writer + " was told that its cluster is another one, and it is there");
+          && deployments.stream()
+              .anyMatch(deployment -> Optional.of(deployment.group()).equals(group))) {
+        addViolation(writer + " received a wrong-cluster error, although its cluster still exists");
       }
       writer.close();
       connect(writer.endpoints());
@@ -226,13 +253,13 @@ final class Installation {
 
   void fail(Throwable failure) {
     writers.forEach(Writer::close);
-    deployments.forEach(each -> each.fail(failure));
+    deployments.forEach(deployment -> deployment.fail(failure));
   }
 
-  /** Ends the clients; without them all nodes must come to one state. */
+  /** Closes the clients and checks that the nodes of each cluster converge to the same state. */
   void close() {
     writers.forEach(Writer::close);
-    deployments.forEach(each -> each.cluster().awaitEqualDigests());
+    deployments.forEach(deployment -> deployment.cluster().awaitEqualDigests());
   }
 
   void discard() {

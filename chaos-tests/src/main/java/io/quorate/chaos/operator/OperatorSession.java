@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One session: an installation, and one step after the other.
+ * A sequence of simulated operator steps that runs against a new installation.
  *
- * @param seed of every choice; timing does not repeat
- * @param members of the larger cluster, an odd number
- * @param others members of the other cluster
+ * @param seed the seed of all random choices; it does not reproduce timing
+ * @param members the size of the larger cluster, an odd number
+ * @param otherMembers the size of the second cluster
  */
-public record OperatorSession(long seed, int members, int others, List<Step> steps) {
+public record OperatorSession(long seed, int members, int otherMembers, List<Step> steps) {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
   public OperatorSession {
@@ -23,11 +23,14 @@ public record OperatorSession(long seed, int members, int others, List<Step> ste
 
   /** Returns a session that takes every step once, in an order that the seed decides. */
   public static OperatorSession everyStep(long seed) {
-    return drawn(seed, Steps.all().size());
+    return random(seed, Steps.all().size());
   }
 
-  /** A session of {@code count} steps drawn at random, none twice before all were taken. */
-  public static OperatorSession drawn(long seed, int count) {
+  /**
+   * Returns a session of {@code count} random steps. No step is repeated until all steps have been
+   * used.
+   */
+  public static OperatorSession random(long seed, int count) {
     var random = new SplittableRandom(seed);
     var steps = new ArrayList<Step>();
     while (steps.size() < count) {
@@ -36,28 +39,33 @@ public record OperatorSession(long seed, int members, int others, List<Step> ste
     return new OperatorSession(seed, 3, 1, steps.subList(0, count));
   }
 
-  /** The same with these steps; their names are those of the transcript. */
+  /**
+   * Returns a copy of this session with the named steps. The names are those printed in the
+   * transcript.
+   */
   public OperatorSession with(List<String> names) {
-    return new OperatorSession(seed, members, others, names.stream().map(Steps::named).toList());
+    return new OperatorSession(
+        seed, members, otherMembers, names.stream().map(Steps::named).toList());
   }
 
   /**
-   * Runs it, and prints what the operator does.
+   * Runs the session and prints a transcript of the operator's actions.
    *
-   * @throws AssertionError when something was lost, taken for another's, or refused without help
+   * @throws AssertionError if a write was lost, one cluster was mistaken for another, or an error
+   *     message was not actionable
    */
   public void run() throws Exception {
     var begin = System.nanoTime();
     Report.line("operator session, seed %d: %s", seed, steps);
     var random = new SplittableRandom(seed);
-    var folder = BASE.resolve("operator-" + seed + "-" + ProcessHandle.current().pid());
-    var installation = new Installation(folder, members, others, random.split());
+    var directory = BASE.resolve("operator-" + seed + "-" + ProcessHandle.current().pid());
+    var installation = new Installation(directory, members, otherMembers, random.split());
     try {
       installation.open();
       installation.check();
       for (var step : steps) {
         Report.line("%3d s %s", (System.nanoTime() - begin) / 1_000_000_000, step);
-        step.action().in(installation, random.split());
+        step.action().run(installation, random.split());
         installation.check();
       }
       installation.close();

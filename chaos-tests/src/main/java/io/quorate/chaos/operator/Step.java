@@ -2,12 +2,15 @@ package io.quorate.chaos.operator;
 
 import java.util.SplittableRandom;
 
-/** One thing that an operator does: a mistake, mostly, and then what makes it good again. */
+/** One action of the simulated operator, usually a mistake followed by its correction. */
 record Step(String name, Action action) {
-  /** Returns once all that should run runs as it should. */
+  /**
+   * The implementation of a step. It returns once all nodes that should be running have been
+   * started correctly.
+   */
   @FunctionalInterface
   interface Action {
-    void in(Installation installation, SplittableRandom random) throws Exception;
+    void run(Installation installation, SplittableRandom random) throws Exception;
   }
 
   @Override

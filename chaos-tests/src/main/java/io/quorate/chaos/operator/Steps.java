@@ -6,26 +6,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** All that the operator may do. */
+/** The registry and implementation of all steps that the simulated operator can take. */
 final class Steps {
   private static final List<Step> ALL =
       List.of(
-          new Step("wipe-and-found-anew", Steps::wipeAndFound),
-          new Step("folder-of-the-other-cluster", (installation, _) -> foreignFolder(installation)),
-          new Step("folders-swapped", Steps::swappedFolders),
+          new Step("wipe-and-found-anew", Steps::wipeAndBootstrap),
+          new Step(
+              "folder-of-the-other-cluster", (installation, _) -> foreignDirectory(installation)),
+          new Step("folders-swapped", Steps::swappedDirectories),
           new Step("another-address", Steps::anotherAddress),
           new Step("all-addresses", Steps::allAddresses),
           new Step("two-clusters-in-one-list", Steps::twoClustersInOneList),
           new Step("same-name-twice", Steps::sameNameTwice),
           new Step("no-members", Steps::noMembers),
           new Step("wrong-settings", Steps::wrongSettings),
-          new Step("newcomer-misled", Steps::newcomerMisled),
+          new Step("newcomer-misled", Steps::misconfiguredNewNode),
           new Step("empty-arguments", Steps::emptyArguments),
           new Step("mistyped-host", (installation, _) -> mistypedHost(installation)),
           new Step("empty-disk", Steps::emptyDisk),
           new Step("kill-all", Steps::killAll));
 
-  private static final List<String> WRONG =
+  private static final List<String> INVALID_SETTINGS =
       List.of(
           "cluster=elsewhere",
           "node.name=n9",
@@ -47,133 +48,150 @@ final class Steps {
     return ALL.stream()
         .filter(step -> step.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("no step " + name + " in " + ALL));
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException("unknown step " + name + "; expected one of " + ALL));
   }
 
-  private static void wipeAndFound(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    installation.say("all of " + place + " wiped and founded anew");
-    place.members().forEach(ClusterNode::kill);
-    place.found();
-    installation.connect(place.endpoints());
+  private static void wipeAndBootstrap(Installation installation, SplittableRandom random) {
+    var deployment = installation.randomDeployment(random);
+    installation.log("all nodes of " + deployment + " are wiped and bootstrapped again");
+    deployment.members().forEach(ClusterNode::kill);
+    deployment.bootstrap();
+    installation.connect(deployment.endpoints());
   }
 
-  /** As after a restore to the wrong machine: the other cluster is down meanwhile. */
-  private static void foreignFolder(Installation installation) {
-    var place = installation.east();
-    var node = place.members().getFirst();
+  /**
+   * Starts a node with the other cluster's data directory, as after a restore to the wrong machine.
+   * The other cluster is down meanwhile.
+   */
+  private static void foreignDirectory(Installation installation) {
+    var deployment = installation.east();
+    var node = deployment.members().getFirst();
     var other = installation.west().members().getFirst();
-    installation.say(place.label(node) + " starts with the folder of west/" + other);
+    installation.log(deployment.label(node) + " starts with the data directory of west/" + other);
     node.terminate();
     other.terminate();
     node.swapData(other);
-    installation.startWrongly(place, node, place.memberList());
+    installation.startMisconfigured(deployment, node, deployment.memberList());
     node.swapData(other);
-    place.start(node);
+    deployment.start(node);
     installation.west().start(other);
   }
 
-  private static void swappedFolders(Installation installation, SplittableRandom random) {
-    var place = installation.east();
-    var node = place.members().getFirst();
-    var other = place.members().getLast();
-    installation.say("folders of " + node + " and " + other + " swapped");
+  private static void swappedDirectories(Installation installation, SplittableRandom random) {
+    var deployment = installation.east();
+    var node = deployment.members().getFirst();
+    var other = deployment.members().getLast();
+    installation.log("the data directories of " + node + " and " + other + " are swapped");
     node.kill();
     other.kill();
     node.swapData(other);
     var first = random.nextBoolean() ? node : other;
-    installation.startWrongly(place, first, place.memberList());
-    installation.startWrongly(place, first == node ? other : node, place.memberList());
+    installation.startMisconfigured(deployment, first, deployment.memberList());
+    installation.startMisconfigured(
+        deployment, first == node ? other : node, deployment.memberList());
     node.swapData(other);
-    place.start(node);
-    place.start(other);
+    deployment.start(node);
+    deployment.start(other);
   }
 
   private static void anotherAddress(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    var node = place.any(random);
+    var deployment = installation.randomDeployment(random);
+    var node = deployment.randomMember(random);
     var before = node.address();
     node.terminate();
     node.move();
-    installation.say(place.label(node) + " moves from " + before + " to " + node.address());
-    place.start(node);
-    place.meetAnew();
-    if (place.members().size() == 1) {
-      installation.reconnect(place);
+    installation.log(deployment.label(node) + " moves from " + before + " to " + node.address());
+    deployment.start(node);
+    deployment.recreateClient();
+    if (deployment.members().size() == 1) {
+      installation.reconnect(deployment);
     }
   }
 
   private static void allAddresses(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    installation.say("all of " + place + " move");
-    place.members().forEach(ClusterNode::terminate);
-    place.members().forEach(ClusterNode::move);
-    place.members().forEach(place::start);
-    place.meetAnew();
-    installation.reconnect(place);
+    var deployment = installation.randomDeployment(random);
+    installation.log("all nodes of " + deployment + " move to new addresses");
+    deployment.members().forEach(ClusterNode::terminate);
+    deployment.members().forEach(ClusterNode::move);
+    deployment.members().forEach(deployment::start);
+    deployment.recreateClient();
+    installation.reconnect(deployment);
   }
 
-  /** A client of both; then the cluster that it found is away for a moment. */
+  /**
+   * Starts a client whose endpoints span both clusters, and then restarts one of the clusters,
+   * which may be the one that the client uses.
+   */
   private static void twoClustersInOneList(Installation installation, SplittableRandom random) {
     var endpoints = new ArrayList<>(installation.west().endpoints());
     endpoints.addAll(random.nextInt(endpoints.size() + 1), installation.east().endpoints());
-    installation.say("a client of " + endpoints);
+    installation.log("a client connects to " + endpoints);
     installation.connect(endpoints);
     installation.awaitProgress();
-    var place = installation.any(random);
-    installation.say("all of " + place + " restart");
-    place.members().forEach(ClusterNode::kill);
-    place.members().forEach(place::start);
+    var deployment = installation.randomDeployment(random);
+    installation.log("all nodes of " + deployment + " restart");
+    deployment.members().forEach(ClusterNode::kill);
+    deployment.members().forEach(deployment::start);
   }
 
-  /** A second machine is given the configuration of a member, which restarts meanwhile. */
+  /**
+   * Starts a second node with the configuration of an existing member, and restarts that member
+   * while the duplicate is running.
+   */
   private static void sameNameTwice(Installation installation, SplittableRandom random) {
-    var place = installation.east();
-    var node = place.any(random);
-    var id = place.cluster().status(node).nodeId();
-    var twin = place.spare();
-    installation.say("a second " + node + " with an empty folder, while " + node + " restarts");
-    installation.leaveWrong(
-        place, twin, "node.name=" + node.name(), "members=" + others(place, node));
+    var deployment = installation.east();
+    var node = deployment.randomMember(random);
+    var id = deployment.cluster().status(node).nodeId();
+    var duplicate = deployment.spare();
+    installation.log(
+        "a second " + node + " starts with an empty data directory while " + node + " restarts");
+    installation.startMisconfiguredAndLeaveRunning(
+        deployment,
+        duplicate,
+        "node.name=" + node.name(),
+        "members=" + otherMembers(deployment, node));
     node.terminate();
-    place.start(node);
+    deployment.start(node);
     Await.until(
-        node + " votes again",
-        Deployment.PATIENCE,
-        () -> place.cluster().status(node).voter(),
-        place.cluster()::describe);
-    if (!place.cluster().status(node).nodeId().equals(id)) {
-      installation.found(node + " lost its seat to another node of its name");
+        node + " is a voter again",
+        Deployment.TIMEOUT,
+        () -> deployment.cluster().status(node).voter(),
+        deployment.cluster()::describe);
+    if (!deployment.cluster().status(node).nodeId().equals(id)) {
+      installation.addViolation(
+          node + " was replaced as a member by another node with the same name");
     }
-    if (twin.isRunning()) {
-      twin.kill();
+    if (duplicate.isRunning()) {
+      duplicate.kill();
     }
-    twin.wipe();
+    duplicate.wipe();
   }
 
-  private static String others(Deployment place, ClusterNode node) {
-    return place
+  private static String otherMembers(Deployment deployment, ClusterNode node) {
+    return deployment
         .memberList()
         .replaceAll("^members=|" + node.name() + "=[^,]*,?", "")
         .replaceAll(",$", "");
   }
 
-  /** A machine that has the cluster's name and no list of members waits to be added. */
+  /** Starts a node with the cluster's name but no member list. The node must wait to be added. */
   private static void noMembers(Installation installation, SplittableRandom random) {
-    var place = installation.east();
-    var node = place.spare();
-    installation.say(node + " starts without members");
-    installation.startWrongly(place, node, "members=");
+    var deployment = installation.east();
+    var node = deployment.spare();
+    installation.log(node + " starts without members");
+    installation.startMisconfigured(deployment, node, "members=");
     if (random.nextBoolean()) {
-      installation.say(node + " is added, and removed again");
+      installation.log(node + " is added, and removed again");
       node.start("members=");
-      var admin = place.cluster().client().admin().withTimeout(Deployment.PATIENCE);
+      var admin = deployment.cluster().client().admin().withTimeout(Deployment.TIMEOUT);
       Await.until(
           node + " is added",
-          Deployment.PATIENCE,
+          Deployment.TIMEOUT,
           () -> admin.addNode(node.address(), "voter").node().equals(node.name()),
-          place.cluster()::describe);
-      place.awaitWhole();
+          deployment.cluster()::describe);
+      deployment.awaitHealthy();
       admin.removeNode(node.name());
       node.kill();
     }
@@ -181,36 +199,39 @@ final class Steps {
   }
 
   private static void wrongSettings(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    var node = place.any(random);
-    var setting = WRONG.get(random.nextInt(WRONG.size()));
-    installation.say(place.label(node) + " restarts with " + setting);
+    var deployment = installation.randomDeployment(random);
+    var node = deployment.randomMember(random);
+    var setting = INVALID_SETTINGS.get(random.nextInt(INVALID_SETTINGS.size()));
+    installation.log(deployment.label(node) + " restarts with " + setting);
     node.terminate();
-    installation.startWrongly(place, node, place.memberList(), setting);
-    place.start(node);
+    installation.startMisconfigured(deployment, node, deployment.memberList(), setting);
+    deployment.start(node);
   }
 
-  /** A machine that is to join by itself, with a configuration that leads elsewhere. */
-  private static void newcomerMisled(Installation installation, SplittableRandom random) {
-    var place = installation.east();
-    var node = place.spare();
-    var first = place.members().getFirst();
-    var second = place.members().get(1);
-    var wrong =
+  /**
+   * Starts a new node that should join automatically, but whose cluster name or member list is
+   * wrong.
+   */
+  private static void misconfiguredNewNode(Installation installation, SplittableRandom random) {
+    var deployment = installation.east();
+    var node = deployment.spare();
+    var first = deployment.members().getFirst();
+    var second = deployment.members().get(1);
+    var invalidSettings =
         List.of(
-            new String[] {place.memberList(), "cluster=elsewhere"},
+            new String[] {deployment.memberList(), "cluster=elsewhere"},
             new String[] {"members=n1=%s,n2=%s".formatted(second.address(), first.address())},
             new String[] {"members=n1=127.0.0.1:1024"});
-    var settings = wrong.get(random.nextInt(wrong.size()));
-    installation.say("a new " + node + " starts with " + String.join(" ", settings));
-    installation.startWrongly(place, node, settings);
+    var settings = invalidSettings.get(random.nextInt(invalidSettings.size()));
+    installation.log("a new " + node + " starts with " + String.join(" ", settings));
+    installation.startMisconfigured(deployment, node, settings);
     node.wipe();
   }
 
-  /** What a script does whose variables are not set. */
+  /** Runs a command with an empty argument, as a script with an unset variable would. */
   private static void emptyArguments(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    var endpoints = String.join(",", place.endpoints());
+    var deployment = installation.randomDeployment(random);
+    var endpoints = String.join(",", deployment.endpoints());
     var commands =
         List.of(
             new String[] {"kv", "delete", "--prefix", "", "--endpoints", endpoints},
@@ -218,27 +239,27 @@ final class Steps {
             new String[] {"kv", "put", "", "value", "--endpoints", endpoints},
             new String[] {"node", "remove", "", "--endpoints", endpoints},
             new String[] {"kv", "put", "key", "value", "--endpoints", ""});
-    installation.commandWrongly(commands.get(random.nextInt(commands.size())));
+    installation.runInvalidCommand(commands.get(random.nextInt(commands.size())));
   }
 
   private static void mistypedHost(Installation installation) {
-    installation.commandWrongly(
+    installation.runInvalidCommand(
         "kv", "get", "key", "--endpoints", "nowhere.invalid:7400", "--timeout", "3s");
   }
 
   private static void emptyDisk(Installation installation, SplittableRandom random) {
-    var place = installation.east();
-    var node = place.any(random);
-    installation.say(place.label(node) + " gets an empty disk");
+    var deployment = installation.east();
+    var node = deployment.randomMember(random);
+    installation.log(deployment.label(node) + " gets an empty disk");
     node.kill();
     node.wipe();
-    place.start(node);
+    deployment.start(node);
   }
 
   private static void killAll(Installation installation, SplittableRandom random) {
-    var place = installation.any(random);
-    installation.say("kill -9 of all of " + place);
-    place.members().forEach(ClusterNode::kill);
-    place.members().forEach(place::start);
+    var deployment = installation.randomDeployment(random);
+    installation.log("kill -9 of all nodes of " + deployment);
+    deployment.members().forEach(ClusterNode::kill);
+    deployment.members().forEach(deployment::start);
   }
 }

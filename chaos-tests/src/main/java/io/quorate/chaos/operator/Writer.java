@@ -18,8 +18,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that lives long: it writes a new key every few milliseconds, and remembers what it was
- * told and by which group. It ends when it is told that its cluster is another one now.
+ * A long-lived client that writes a new key every few milliseconds on its own thread. It records
+ * each outcome and the group that acknowledged the write, and stops when it receives a
+ * wrong-cluster error.
  */
 final class Writer implements AutoCloseable {
   static final String PREFIX = "operator/";
@@ -39,10 +40,10 @@ final class Writer implements AutoCloseable {
   private final Set<String> refused = new HashSet<>();
 
   @GuardedBy("this")
-  private Optional<QuorateException> told = Optional.empty();
+  private Optional<QuorateException> wrongClusterError = Optional.empty();
 
   @GuardedBy("this")
-  private String last = "nothing";
+  private String lastResult = "nothing";
 
   private record Acknowledgement(Bytes group, boolean duplicate) {}
 
@@ -65,11 +66,11 @@ final class Writer implements AutoCloseable {
   private void run() {
     var kv = client.kv();
     try {
-      for (var number = 0; !stopped && told().isEmpty(); number++) {
+      for (var number = 0; !stopped && wrongClusterError().isEmpty(); number++) {
         write(kv, PREFIX + name + "/" + number);
         Thread.sleep(PAUSE_MS);
       }
-    } catch (InterruptedException end) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
@@ -79,28 +80,28 @@ final class Writer implements AutoCloseable {
       var write = kv.put(key, key).write();
       synchronized (this) {
         acknowledged.put(key, new Acknowledgement(write.token().group(), write.duplicate()));
-        last = "an acknowledgement of " + key;
+        lastResult = "acknowledged " + key;
       }
     } catch (QuorateException e) {
       synchronized (this) {
         if (e.outcome() == Outcome.NOT_APPLIED) {
           refused.add(key);
         }
-        // By its name: a client of an older build, which does not know it, can be judged too.
+        // Compare by name, so that this also works with an older client that lacks the constant.
         if (e.code().name().equals("WRONG_CLUSTER")) {
-          told = Optional.of(e);
+          wrongClusterError = Optional.of(e);
         }
-        last = e.code() + " " + e.getMessage() + " " + e.attempts();
+        lastResult = e.code() + " " + e.getMessage() + " " + e.attempts();
       }
     }
   }
 
-  /** The error by which it learned that its cluster is another one now. */
-  synchronized Optional<QuorateException> told() {
-    return told;
+  /** Returns the wrong-cluster error that stopped this writer, if any. */
+  synchronized Optional<QuorateException> wrongClusterError() {
+    return wrongClusterError;
   }
 
-  /** The group that acknowledged its last write. */
+  /** Returns the group that acknowledged the most recent write, if any. */
   synchronized Optional<Bytes> group() {
     return acknowledged.values().stream().reduce((_, later) -> later).map(Acknowledgement::group);
   }
@@ -109,70 +110,77 @@ final class Writer implements AutoCloseable {
     return acknowledged.size();
   }
 
-  private synchronized String last() {
-    return last;
+  private synchronized String lastResult() {
+    return lastResult;
   }
 
-  /** Waits for a write that begins from now on: it succeeds, or tells of another cluster. */
+  /**
+   * Blocks until a write that starts after this call succeeds or fails with a wrong-cluster error.
+   */
   void awaitProgress() {
-    var before = acknowledgedCount() + 1; // one may have been under way
+    var before = acknowledgedCount() + 1; // one write may already be in flight
     Await.until(
-        name + " goes on, or is told that its cluster is another one",
-        Deployment.PATIENCE,
-        () -> acknowledgedCount() > before || told().isPresent(),
-        this::last);
+        name + " completes a write or receives a wrong-cluster error",
+        Deployment.TIMEOUT,
+        () -> acknowledgedCount() > before || wrongClusterError().isPresent(),
+        this::lastResult);
   }
 
-  /** What is wrong if the living groups have just these keys. */
+  /** Starts an audit of the writes that have completed so far. */
   Audit audit() {
     return new Audit();
   }
 
-  /** Remembers what was known when it began; compared with keys that are read afterwards. */
+  /**
+   * A snapshot of the writer's outcomes, to be compared with keys that are read after the snapshot
+   * was taken.
+   */
   final class Audit {
-    private final Map<String, Acknowledgement> owed;
+    private final Map<String, Acknowledgement> required;
     private final Set<String> absent;
 
     private Audit() {
       synchronized (Writer.this) {
-        owed = Map.copyOf(acknowledged);
+        required = Map.copyOf(acknowledged);
         absent = Set.copyOf(refused);
       }
     }
 
     /**
-     * @param living the keys of each group that still exists
+     * Returns a description of each violation.
+     *
+     * @param keysByGroup the keys of each group that still exists
      */
-    List<String> findings(Map<Bytes, Set<String>> living) {
-      var findings = new ArrayList<String>();
-      var groups = owed.values().stream().map(Acknowledgement::group).distinct().toList();
+    List<String> violations(Map<Bytes, Set<String>> keysByGroup) {
+      var violations = new ArrayList<String>();
+      var groups = required.values().stream().map(Acknowledgement::group).distinct().toList();
       if (groups.size() > 1) {
-        findings.add(name + " went on in another cluster without an error: " + groups);
+        violations.add(name + " switched to another cluster without an error: " + groups);
       }
       var missing =
-          owed.entrySet().stream()
-              .filter(each -> isMissing(each.getKey(), living.get(each.getValue().group())))
+          required.entrySet().stream()
+              .filter(entry -> isMissing(entry.getKey(), keysByGroup.get(entry.getValue().group())))
               .toList();
       if (!missing.isEmpty()) {
-        findings.add(
-            "%s lost %d acknowledged writes, among them %s"
+        violations.add(
+            "%s lost %d acknowledged writes, including %s"
                 .formatted(name, missing.size(), missing.getFirst()));
       }
-      living.forEach(
+      keysByGroup.forEach(
           (group, keys) ->
               absent.stream()
                   .filter(keys::contains)
                   .findFirst()
                   .ifPresent(
                       key ->
-                          findings.add(
-                              "%s was told that %s is not applied, and %s has it"
+                          violations.add(
+                              "%s saw the write of %s fail as not applied, but group %s has the key"
                                   .formatted(name, key, group))));
-      return findings;
+      return violations;
     }
 
-    private static boolean isMissing(String key, @Nullable Set<String> living) {
-      return living != null && !living.contains(key);
+    private static boolean isMissing(String key, @Nullable Set<String> keys) {
+      return keys != null && !keys.contains(key);
     }
   }
 
@@ -190,6 +198,6 @@ final class Writer implements AutoCloseable {
 
   @Override
   public synchronized String toString() {
-    return "%s (%d acknowledged, %d refused)".formatted(name, acknowledged.size(), refused.size());
+    return "%s (%d acknowledged, %d rejected)".formatted(name, acknowledged.size(), refused.size());
   }
 }

@@ -1,16 +1,17 @@
 /**
- * Random sessions of an operator who makes ordinary mistakes. Two clusters of one name run side by
- * side; clients write to them all the time and keep what they were told; the operator wipes and
- * founds anew, swaps data folders, moves a node, starts a second node of the same name, mistypes.
+ * Simulates an operator who makes common mistakes. Two clusters with the same name run side by side
+ * while clients write to them and record the outcomes. The operator wipes and bootstraps clusters
+ * again, swaps data directories, moves nodes, starts a node with a duplicate name, and mistypes
+ * settings.
  *
- * <p>After each {@link io.quorate.chaos.operator.Step} the {@link
- * io.quorate.chaos.operator.Installation} is checked: every acknowledged write is there, in the
- * cluster that acknowledged it; no client went on in another cluster without an error; nobody takes
- * writes but the groups that the operator founded; whatever refused to work named the reason and
- * what to do.
+ * <p>After each {@link io.quorate.chaos.operator.Step}, the {@link
+ * io.quorate.chaos.operator.Installation} checks that every acknowledged write exists in the
+ * cluster that acknowledged it, that no client switched clusters without an error, that only groups
+ * bootstrapped by the operator accept writes, and that every error message names the cause and a
+ * remedy.
  *
- * <p>A {@link io.quorate.chaos.operator.OperatorSession} is repeated by its seed, except for
- * timing.
+ * <p>The seed of an {@link io.quorate.chaos.operator.OperatorSession} reproduces its choices, but
+ * not its timing.
  */
 @NullMarked
 package io.quorate.chaos.operator;

@@ -8,51 +8,55 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Holds the errors that nemeses provoke to the acts in which they strike. {@link Cluster#check}
- * lets them pass for the whole run, in which they could as well be the fault of something else.
+ * Checks that the errors a nemesis provokes are logged only during that nemesis's phase. {@link
+ * Cluster#check} allows these errors for the whole run, which could hide errors with a different
+ * cause.
  */
 final class ExpectedErrors {
   private final Cluster cluster;
-  private final List<Pattern> all;
+  private final List<Pattern> allPatterns;
 
-  /** Lines of each node's log that were looked at. By number: clocks may be struck too. */
-  private final Map<ClusterNode, Integer> seen = new HashMap<>();
+  /**
+   * The number of lines already checked in each node's log. Timestamps cannot be used, because a
+   * nemesis may skew the clocks.
+   */
+  private final Map<ClusterNode, Integer> checkedLines = new HashMap<>();
 
-  ExpectedErrors(Cluster cluster, List<FaultPhase> acts) {
+  ExpectedErrors(Cluster cluster, List<FaultPhase> phases) {
     this.cluster = cluster;
-    this.all = acts.stream().flatMap(act -> patterns(act).stream()).toList();
+    this.allPatterns = phases.stream().flatMap(phase -> patterns(phase).stream()).toList();
   }
 
   /**
-   * Looks at what the nodes have logged since the last look.
+   * Checks the lines that the nodes have logged since the previous call.
    *
-   * @throws AssertionError when it is an error that only another act explains
+   * @throws AssertionError if a line matches an error that is expected only in a different phase
    */
-  void requireOnlyOf(FaultPhase act) {
-    var ours = patterns(act);
+  void requireOnlyExpectedIn(FaultPhase phase) {
+    var expected = patterns(phase);
     for (var node : cluster.nodes()) {
       var lines = node.log().lines();
-      var strange =
-          lines.subList(seen.getOrDefault(node, 0), lines.size()).stream()
-              .filter(line -> isFound(all, line) && !isFound(ours, line))
+      var unexpected =
+          lines.subList(checkedLines.getOrDefault(node, 0), lines.size()).stream()
+              .filter(line -> matchesAny(allPatterns, line) && !matchesAny(expected, line))
               .toList();
-      seen.put(node, lines.size());
-      if (!strange.isEmpty()) {
+      checkedLines.put(node, lines.size());
+      if (!unexpected.isEmpty()) {
         throw new AssertionError(
-            "%s logged what nothing in [%s] explains: %s"
-                .formatted(node, act, String.join("\n", strange)));
+            "%s logged errors that are not expected in phase [%s]: %s"
+                .formatted(node, phase, String.join("\n", unexpected)));
       }
     }
   }
 
-  private static List<Pattern> patterns(FaultPhase act) {
-    return act.nemeses().stream()
+  private static List<Pattern> patterns(FaultPhase phase) {
+    return phase.nemeses().stream()
         .flatMap(nemesis -> nemesis.errors().stream())
         .map(Pattern::compile)
         .toList();
   }
 
-  private static boolean isFound(List<Pattern> patterns, String line) {
+  private static boolean matchesAny(List<Pattern> patterns, String line) {
     return patterns.stream().anyMatch(pattern -> pattern.matcher(line).find());
   }
 }

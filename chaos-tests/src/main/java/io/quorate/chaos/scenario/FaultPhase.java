@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
-/** Nemeses that strike at the same time: one, or two that may be joined. */
+/** The nemeses that are active at the same time: either one, or two that may overlap. */
 public record FaultPhase(List<Nemesis> nemeses) {
   public FaultPhase {
     nemeses = List.copyOf(nemeses);
@@ -19,38 +19,41 @@ public record FaultPhase(List<Nemesis> nemeses) {
     return new FaultPhase(List.of(nemeses));
   }
 
-  /** All of {@code nemeses} once, in random order, and two at once where they may be joined. */
+  /**
+   * Returns phases that use each of the nemeses once, in random order, pairing those that may
+   * overlap.
+   */
   public static List<FaultPhase> composed(
       List<Nemesis> nemeses, int nodes, SplittableRandom random) {
-    var left = shuffled(nemeses, random);
-    var acts = new ArrayList<FaultPhase>();
-    while (!left.isEmpty()) {
-      var first = left.removeFirst();
-      var company = left.stream().filter(other -> first.joins(other, nodes)).findFirst();
-      company.ifPresent(left::remove);
-      acts.add(company.map(other -> of(first, other)).orElseGet(() -> of(first)));
+    var remaining = shuffled(nemeses, random);
+    var phases = new ArrayList<FaultPhase>();
+    while (!remaining.isEmpty()) {
+      var first = remaining.removeFirst();
+      var partner = remaining.stream().filter(other -> first.canOverlap(other, nodes)).findFirst();
+      partner.ifPresent(remaining::remove);
+      phases.add(partner.map(other -> of(first, other)).orElseGet(() -> of(first)));
     }
-    return acts;
+    return phases;
   }
 
-  /** In an order that the generator alone decides. */
+  /** Returns a shuffled copy whose order depends only on the random generator. */
   public static <T> List<T> shuffled(List<T> all, SplittableRandom random) {
-    var left = new ArrayList<>(all);
-    var drawn = new ArrayList<T>();
-    while (!left.isEmpty()) {
-      drawn.add(left.remove(random.nextInt(left.size())));
+    var remaining = new ArrayList<>(all);
+    var result = new ArrayList<T>();
+    while (!remaining.isEmpty()) {
+      result.add(remaining.remove(random.nextInt(remaining.size())));
     }
-    return drawn;
+    return result;
   }
 
-  FaultImpact toll() {
-    return nemeses.stream().map(Nemesis::toll).reduce(FaultImpact.NONE, FaultImpact::plus);
+  FaultImpact impact() {
+    return nemeses.stream().map(Nemesis::impact).reduce(FaultImpact.NONE, FaultImpact::plus);
   }
 
-  /** How long it is kept up at least. */
-  Duration lasting() {
+  /** Returns the minimum time for which the faults of this phase stay active. */
+  Duration minDuration() {
     return nemeses.stream()
-        .map(Nemesis::lasting)
+        .map(Nemesis::minDuration)
         .max(Comparator.naturalOrder())
         .orElse(Duration.ZERO);
   }

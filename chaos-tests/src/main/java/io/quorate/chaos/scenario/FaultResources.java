@@ -17,58 +17,72 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** What the nemeses of a run need, built before its cluster and removed after it. */
+/**
+ * The network, clocks and disks that a scenario's nemeses need. They are set up before the cluster
+ * starts and removed after it stops.
+ */
 final class FaultResources implements AutoCloseable {
   private static final int DISK_MEGABYTES = 160;
   private static final Path CLOCK = Path.of("target", "chaos", "clock");
 
   private final Optional<Network> network;
   private final Optional<WallClock> clock;
-  private final boolean ownDisks;
+  private final boolean useLoopDisks;
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
-  private FaultResources(Optional<Network> network, Optional<WallClock> clock, boolean ownDisks) {
+  private FaultResources(
+      Optional<Network> network, Optional<WallClock> clock, boolean useLoopDisks) {
     this.network = network;
     this.clock = clock;
-    this.ownDisks = ownDisks;
+    this.useLoopDisks = useLoopDisks;
   }
 
-  static FaultResources of(List<FaultMechanism> means) throws IOException {
+  static FaultResources of(List<FaultMechanism> mechanisms) throws IOException {
     var clock =
-        means.contains(FaultMechanism.CLOCK)
+        mechanisms.contains(FaultMechanism.CLOCK)
             ? Optional.of(WallClock.compile(CLOCK))
             : Optional.<WallClock>empty();
     var network =
-        means.contains(FaultMechanism.NETWORK)
+        mechanisms.contains(FaultMechanism.NETWORK)
             ? Optional.of(Network.create())
             : Optional.<Network>empty();
-    var ownDisks = means.stream().anyMatch(each -> each.family() == FaultMechanism.DISK);
-    return new FaultResources(network, clock, ownDisks);
+    var useLoopDisks =
+        mechanisms.stream().anyMatch(mechanism -> mechanism.family() == FaultMechanism.DISK);
+    return new FaultResources(network, clock, useLoopDisks);
   }
 
-  void equip(ClusterBuilder builder) {
+  void configure(ClusterBuilder builder) {
     network.ifPresent(builder::site);
-    clock.ifPresent(each -> builder.environment(each::environment));
-    if (ownDisks) {
+    clock.ifPresent(wallClock -> builder.environment(wallClock::environment));
+    if (useLoopDisks) {
       builder.beforeStart(this::mount);
     }
   }
 
   private void mount(Cluster cluster) {
     for (var node : cluster.nodes()) {
-      var image = cluster.folder().resolve(node.name() + ".img");
+      var image = cluster.directory().resolve(node.name() + ".img");
       var disk = LoopDisk.mount(image, node.data(), DISK_MEGABYTES);
       disks.put(node, disk);
       cluster.onClose(disk::close);
     }
   }
 
-  NemesisContext arena(Cluster cluster, SplittableRandom random, Journal journal) {
+  NemesisContext nemesisContext(Cluster cluster, SplittableRandom random, Journal journal) {
     return new NemesisContext(
-        cluster, random, network, disks, clock, what -> journal.line("%s", what), new HashSet<>());
+        cluster,
+        random,
+        network,
+        disks,
+        clock,
+        message -> journal.line("%s", message),
+        new HashSet<>());
   }
 
-  /** After a failure in the middle: a process on such a disk could not even be killed. */
+  /**
+   * Heals the disks and the network after a failed run. A process that is blocked on a frozen or
+   * throttled disk cannot even be killed.
+   */
   void heal() {
     disks.values().forEach(LoopDisk::speedUp);
     disks.values().forEach(LoopDisk::thaw);

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 
-/** The report of a run, as it goes on: a line for each thing that happened, with its time. */
+/** Writes a timestamped line for each event of a scenario to the console and to the report file. */
 final class Journal {
   private final String name;
   private final Path file;

@@ -10,54 +10,64 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A stretch of time in which every workload shall get something done. It opens at once.
+ * An interval, starting at construction, in which every workload must complete a minimum number of
+ * operations.
  *
- * <p>Only what the store did counts, not what it refused: see {@link Workers#done}.
+ * <p>Only successful operations count; see {@link Workers#succeeded}.
  */
 final class ProgressWindow {
   private final Cluster cluster;
-  private final int enough;
+  private final int minOperations;
   private final long opened = System.nanoTime();
-  private final Map<Workers, Long> before = new LinkedHashMap<>();
+  private final Map<Workers, Long> initialCounts = new LinkedHashMap<>();
 
   /**
-   * @param enough see {@link Scenario}
+   * Opens the window.
+   *
+   * @param minOperations the minimum number of successful operations per workload; see {@link
+   *     Scenario}
    */
-  ProgressWindow(List<Workers> crews, Cluster cluster, int enough) {
+  ProgressWindow(List<Workers> workerGroups, Cluster cluster, int minOperations) {
     this.cluster = cluster;
-    this.enough = enough;
-    crews.forEach(crew -> before.put(crew, crew.done()));
+    this.minOperations = minOperations;
+    workerGroups.forEach(workers -> initialCounts.put(workers, workers.succeeded()));
   }
 
   /**
-   * Waits until it has been open for {@code atLeast} and enough was done in it; answers how much.
+   * Blocks until the window has been open for {@code minDuration} and every workload has made
+   * enough progress. Returns a summary of the progress.
    *
-   * @throws AssertionError after a minute: what struck while nothing happened shows nothing
+   * @throws AssertionError if progress is insufficient after a minute, since a fault without
+   *     concurrent operations tests nothing
    */
-  String await(Duration atLeast) {
-    Supplier<String> seen = () -> "vacuous: " + this + "; " + cluster.describe();
+  String await(Duration minDuration) {
+    Supplier<String> state =
+        () -> "too little progress, so the run is vacuous: " + this + "; " + cluster.describe();
     Await.until(
-        enough + " operations of each workload succeed, in " + atLeast.toMillis() + " ms or more",
-        Cluster.SOON,
-        () -> System.nanoTime() - opened >= atLeast.toNanos() && isEnough(),
-        seen);
+        minOperations
+            + " operations of each workload succeed and at least "
+            + minDuration.toMillis()
+            + " ms have passed",
+        Cluster.TIMEOUT,
+        () -> System.nanoTime() - opened >= minDuration.toNanos() && hasEnoughProgress(),
+        state);
     return toString();
   }
 
-  private boolean isEnough() {
-    return before.keySet().stream()
-        .allMatch(crew -> progress(crew) >= crew.workload().enough(enough));
+  private boolean hasEnoughProgress() {
+    return initialCounts.keySet().stream()
+        .allMatch(workers -> progress(workers) >= workers.workload().minOperations(minOperations));
   }
 
-  private long progress(Workers crew) {
-    return crew.done() - before.getOrDefault(crew, 0L);
+  private long progress(Workers workers) {
+    return workers.succeeded() - initialCounts.getOrDefault(workers, 0L);
   }
 
   @Override
   public String toString() {
     var all =
-        before.keySet().stream()
-            .map(crew -> crew.name() + "=" + progress(crew))
+        initialCounts.keySet().stream()
+            .map(workers -> workers.name() + "=" + progress(workers))
             .collect(Collectors.joining(", "));
     var seconds = (System.nanoTime() - opened) / 1e9;
     return "%.1f s, %s".formatted(seconds, all);

@@ -22,90 +22,104 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * One run: some workloads on one cluster, struck by one act after the other.
+ * One test run, in which workloads run against a cluster while a sequence of fault phases is
+ * injected.
  *
- * @param nodes 3 or 5
- * @param seed of every choice of workloads and nemeses
- * @param enough operations of each workload that must succeed in every window, fewer of one whose
- *     take long; else it shows nothing
- * @param settings of the nodes, beyond the usual
+ * @param nodes the cluster size, 3 or 5
+ * @param seed the seed of all random choices that workloads and nemeses make
+ * @param minOperations the number of operations per workload that must succeed in every progress
+ *     window for the run to be meaningful; workloads with slow operations require fewer
+ * @param settings additional node settings
  */
 public record Scenario(
     String name,
     int nodes,
     long seed,
     List<Workload> workloads,
-    List<FaultPhase> acts,
-    int enough,
+    List<FaultPhase> phases,
+    int minOperations,
     ServerProgram program,
     Map<String, String> settings) {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
-  /** Operations of each workload in every window, unless said otherwise. */
-  public static final int ENOUGH = 20;
+  /** The default number of operations per workload that must succeed in every progress window. */
+  public static final int DEFAULT_MIN_OPERATIONS = 20;
 
-  private static final Duration RECOVERY = Duration.ofMinutes(2);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
   public Scenario {
     workloads = List.copyOf(workloads);
-    acts = List.copyOf(acts);
+    phases = List.copyOf(phases);
     settings = Map.copyOf(settings);
   }
 
   public Scenario(
-      String name, int nodes, long seed, List<Workload> workloads, List<FaultPhase> acts) {
-    this(name, nodes, seed, workloads, acts, ENOUGH, ServerProgram.RELEASED, Map.of());
+      String name, int nodes, long seed, List<Workload> workloads, List<FaultPhase> phases) {
+    this(
+        name,
+        nodes,
+        seed,
+        workloads,
+        phases,
+        DEFAULT_MIN_OPERATIONS,
+        ServerProgram.RELEASED,
+        Map.of());
   }
 
-  /** Where this run leaves its histories, logs and report. */
-  public Path folder() {
+  /** Returns the directory that receives the histories, logs and report of this run. */
+  public Path directory() {
     return BASE.resolve(name);
   }
 
   /**
-   * Runs it.
+   * Runs the scenario and requires every history to be valid.
    *
-   * @throws AssertionError when a promise was broken, or when the run shows nothing
+   * @throws AssertionError if a checker finds a violation or cannot decide, or if the run made too
+   *     little progress
    */
   public List<WorkloadResult> run() throws Exception {
-    var judgements = judge();
-    var broken = judgements.stream().filter(judgement -> !judgement.holds()).toList();
-    if (!broken.isEmpty()) {
+    var results = check();
+    var invalid = results.stream().filter(result -> !result.isValid()).toList();
+    if (!invalid.isEmpty()) {
       throw new AssertionError(
-          "%s, seed %d, kept in %s: %s".formatted(name, seed, folder(), broken));
+          "%s, seed %d, files kept in %s: %s".formatted(name, seed, directory(), invalid));
     }
     discardData();
-    return judgements;
+    return results;
   }
 
-  /** Runs it and answers what the checkers say; fails only when it could not be run. */
-  public List<WorkloadResult> judge() throws Exception {
-    DurableFiles.deleteTree(folder());
-    Files.createDirectories(folder());
-    var journal = new Journal(name, folder().resolve("report.txt"));
-    journal.line("seed %d, %d nodes, workloads %s, nemeses %s", seed, nodes, names(), acts);
-    try (var equipment = FaultResources.of(means())) {
-      return judge(equipment, journal);
+  /**
+   * Runs the scenario and returns the checkers' results. Unlike {@link #run}, it does not throw if
+   * a checker finds a violation.
+   */
+  public List<WorkloadResult> check() throws Exception {
+    DurableFiles.deleteTree(directory());
+    Files.createDirectories(directory());
+    var journal = new Journal(name, directory().resolve("report.txt"));
+    journal.line(
+        "seed %d, %d nodes, workloads %s, nemeses %s", seed, nodes, workloadNames(), phases);
+    try (var resources = FaultResources.of(mechanisms())) {
+      return check(resources, journal);
     }
   }
 
-  private String names() {
+  private String workloadNames() {
     return workloads.stream().map(Workload::name).collect(Collectors.joining(", "));
   }
 
-  private List<FaultMechanism> means() {
-    return nemeses().stream().map(Nemesis::means).distinct().toList();
+  private List<FaultMechanism> mechanisms() {
+    return nemeses().stream().map(Nemesis::mechanism).distinct().toList();
   }
 
   private List<Nemesis> nemeses() {
-    return acts.stream().flatMap(act -> act.nemeses().stream()).toList();
+    return phases.stream().flatMap(phase -> phase.nemeses().stream()).toList();
   }
 
-  private List<WorkloadResult> judge(FaultResources equipment, Journal journal) throws Exception {
+  private List<WorkloadResult> check(FaultResources resources, Journal journal) throws Exception {
     var builder =
         Cluster.named(name)
             .nodes(nodes)
-            .in(folder())
+            .in(directory())
             .program(program)
             .set("raft.log_segment_size", "4MiB")
             .set("raft.log_keep_bytes", "8MiB")
@@ -113,103 +127,105 @@ public record Scenario(
             .set("transfer.rate_bytes_per_second", "2MiB");
     settings.forEach(builder::set);
     nemeses().forEach(nemesis -> builder.allowErrors(nemesis.errors().toArray(String[]::new)));
-    equipment.equip(builder);
+    resources.configure(builder);
     var cluster = builder.start();
     try {
-      var crews = perform(cluster, equipment, journal);
+      var workerGroups = perform(cluster, resources, journal);
       var pids = cluster.nodes().stream().map(ClusterNode::pid).toList();
       cluster.close();
-      requireNoneLeft(pids);
-      return judge(crews, journal);
+      requireAllExited(pids);
+      return check(workerGroups, journal);
     } catch (Exception | Error e) {
       journal.line("FAILED: %s", e);
       try {
-        equipment.heal();
-      } catch (RuntimeException unhealed) {
-        e.addSuppressed(unhealed);
+        resources.heal();
+      } catch (RuntimeException suppressed) {
+        e.addSuppressed(suppressed);
       }
       ClusterBuilder.fail(cluster, e);
       throw e;
     }
   }
 
-  private static List<WorkloadResult> judge(Map<Workers, List<Path>> histories, Journal journal)
+  private static List<WorkloadResult> check(Map<Workers, List<Path>> histories, Journal journal)
       throws IOException {
-    var judgements = new ArrayList<WorkloadResult>();
-    for (var each : histories.entrySet()) {
-      var judgement = WorkloadResult.of(each.getKey().workload(), each.getValue());
-      judgements.add(judgement);
-      journal.line("%s: %s", judgement.workload(), judgement);
+    var results = new ArrayList<WorkloadResult>();
+    for (var entry : histories.entrySet()) {
+      var result = WorkloadResult.of(entry.getKey().workload(), entry.getValue());
+      results.add(result);
+      journal.line("%s: %s", result.workload(), result);
     }
-    return judgements;
+    return results;
   }
 
-  /** Answers the histories. */
+  /** Runs the workloads through all fault phases and returns the history files of each workload. */
   private Map<Workers, List<Path>> perform(
-      Cluster cluster, FaultResources equipment, Journal journal) throws Exception {
-    var crews =
+      Cluster cluster, FaultResources resources, Journal journal) throws Exception {
+    var workerGroups =
         workloads.stream()
-            .map(workload -> new Workers(workload, cluster, folder().resolve("history"), seed))
+            .map(workload -> new Workers(workload, cluster, directory().resolve("history"), seed))
             .toList();
-    var errors = new ExpectedErrors(cluster, acts);
+    var errors = new ExpectedErrors(cluster, phases);
     try {
-      crews.forEach(Workers::start);
-      journal.line("begun");
-      new ProgressWindow(crews, cluster, enough).await(Duration.ZERO);
-      var arena = equipment.arena(cluster, new SplittableRandom(seed), journal);
-      for (var act : acts) {
-        perform(act, arena, crews, journal);
-        errors.requireOnlyOf(act);
+      workerGroups.forEach(Workers::start);
+      journal.line("workloads started");
+      new ProgressWindow(workerGroups, cluster, minOperations).await(Duration.ZERO);
+      var context = resources.nemesisContext(cluster, new SplittableRandom(seed), journal);
+      for (var phase : phases) {
+        perform(phase, context, workerGroups, journal);
+        errors.requireOnlyExpectedIn(phase);
       }
     } finally {
-      crews.forEach(Workers::stop);
+      workerGroups.forEach(Workers::stop);
     }
-    crews.forEach(crew -> journal.line("%s: %s", crew.name(), crew.tally()));
-    crews.forEach(Workers::finish);
+    workerGroups.forEach(workers -> journal.line("%s: %s", workers.name(), workers.summary()));
+    workerGroups.forEach(Workers::finish);
     cluster.check();
-    errors.requireOnlyOf(FaultPhase.of());
-    journal.line("all nodes hold the same state: %s", cluster.describe());
+    errors.requireOnlyExpectedIn(FaultPhase.of());
+    journal.line("all nodes have the same state: %s", cluster.describe());
     var histories = new LinkedHashMap<Workers, List<Path>>();
-    crews.forEach(crew -> histories.put(crew, crew.close()));
+    workerGroups.forEach(workers -> histories.put(workers, workers.close()));
     return histories;
   }
 
-  private void perform(FaultPhase act, NemesisContext arena, List<Workers> crews, Journal journal)
+  private void perform(
+      FaultPhase phase, NemesisContext context, List<Workers> workerGroups, Journal journal)
       throws Exception {
-    var cluster = arena.cluster();
-    var mendings = new ArrayDeque<Nemesis.Mending>();
-    journal.line("%s strikes", act);
+    var cluster = context.cluster();
+    var healers = new ArrayDeque<Nemesis.Healer>();
+    journal.line("injecting %s", phase);
     try {
-      for (var nemesis : act.nemeses()) {
-        mendings.push(nemesis.strike().on(arena));
+      for (var nemesis : phase.nemeses()) {
+        healers.push(nemesis.injector().inject(context));
       }
-      if (act.toll().leavesMajority(nodes)) {
-        var window = new ProgressWindow(crews, cluster, enough);
-        journal.line("%s lasts: %s", act, window.await(act.lasting()));
+      if (phase.impact().preservesMajority(nodes)) {
+        var window = new ProgressWindow(workerGroups, cluster, minOperations);
+        journal.line("progress during %s: %s", phase, window.await(phase.minDuration()));
       }
-      journal.line("mending; %s", cluster.describe());
+      journal.line("healing; %s", cluster.describe());
     } finally {
-      while (!mendings.isEmpty()) {
-        mendings.pop().mend();
+      while (!healers.isEmpty()) {
+        healers.pop().heal();
       }
     }
-    cluster.awaitAllServing(RECOVERY);
-    var window = new ProgressWindow(crews, cluster, enough);
-    journal.line("%s is over: %s", act, window.await(Duration.ZERO));
+    cluster.awaitAllServing(RECOVERY_TIMEOUT);
+    var window = new ProgressWindow(workerGroups, cluster, minOperations);
+    journal.line("progress after healing %s: %s", phase, window.await(Duration.ZERO));
   }
 
-  private static void requireNoneLeft(List<Long> pids) {
+  private static void requireAllExited(List<Long> pids) {
     for (var pid : pids) {
       if (ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent()) {
-        throw new AssertionError("process " + pid + " is left");
+        throw new AssertionError(
+            "process " + pid + " is still running after the cluster was closed");
       }
     }
   }
 
-  /** What is kept of a run in which all was well: everything but the data. */
+  /** Deletes the nodes' data after a successful run. The histories, logs and report are kept. */
   private void discardData() throws IOException {
     for (var number = 1; number <= nodes; number++) {
-      DurableFiles.deleteTree(folder().resolve("n" + number).resolve("data"));
+      DurableFiles.deleteTree(directory().resolve("n" + number).resolve("data"));
     }
   }
 }

@@ -2,7 +2,7 @@ package io.quorate.chaos.scenario;
 
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.workload.NothingDoneException;
+import io.quorate.chaos.workload.NoEffectException;
 import io.quorate.chaos.workload.Worker;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.WorkloadContext;
@@ -18,43 +18,46 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The workers of one workload while they work. */
+/** Runs the workers of one workload, each on its own thread, and counts their outcomes. */
 final class Workers {
-  /** Between two operations of a worker: enough load, and a machine that can still do the rest. */
-  private static final long MOST_REST_MS = 8;
+  /**
+   * The maximum pause between two operations of a worker. It produces enough load without
+   * saturating the machine.
+   */
+  private static final long MAX_PAUSE_MS = 8;
 
   private final Workload workload;
-  private final WorkloadContext stage;
+  private final WorkloadContext context;
   private final List<Thread> threads = new ArrayList<>();
-  private final AtomicLong done = new AtomicLong();
-  private final AtomicLong inVain = new AtomicLong();
+  private final AtomicLong succeeded = new AtomicLong();
+  private final AtomicLong noEffect = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private volatile boolean stopped;
 
-  Workers(Workload workload, Cluster cluster, Path folder, long seed) {
+  Workers(Workload workload, Cluster cluster, Path directory, long seed) {
     this.workload = workload;
-    this.stage =
-        new WorkloadContext(cluster, workload.name(), folder.resolve(workload.name()), seed);
+    this.context =
+        new WorkloadContext(cluster, workload.name(), directory.resolve(workload.name()), seed);
   }
 
   void start() {
-    workload.prepare(stage);
-    for (var number = 0; number < workload.workers(stage.nodes().size()); number++) {
-      var worker = workload.worker(stage, number);
-      var rests = stage.random(-1 - number);
+    workload.prepare(context);
+    for (var number = 0; number < workload.workers(context.nodes().size()); number++) {
+      var worker = workload.worker(context, number);
+      var random = context.random(-1 - number);
       threads.add(
           Thread.ofPlatform()
               .name(workload.name() + "-" + number)
-              .start(() -> work(worker, rests)));
+              .start(() -> work(worker, random)));
     }
   }
 
-  private void work(Worker worker, SplittableRandom rests) {
+  private void work(Worker worker, SplittableRandom random) {
     try {
       while (!stopped) {
         step(worker);
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1 + rests.nextLong(MOST_REST_MS)));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1 + random.nextLong(MAX_PAUSE_MS)));
       }
     } catch (RuntimeException | Error e) {
       failure.compareAndSet(null, e);
@@ -64,11 +67,12 @@ final class Workers {
   private void step(Worker worker) {
     try {
       worker.step();
-      done.incrementAndGet();
-    } catch (NothingDoneException answered) {
-      inVain.incrementAndGet();
+      succeeded.incrementAndGet();
+    } catch (NoEffectException answered) {
+      noEffect.incrementAndGet();
     } catch (WriteLostException lost) {
-      // A token is handed out for what a majority has: no state may be without it.
+      // A token is issued only for a write that a majority has stored, so that write must never be
+      // lost.
       throw lost;
     } catch (QuorateException | StatusRuntimeException e) {
       failed.incrementAndGet();
@@ -83,21 +87,25 @@ final class Workers {
     return workload;
   }
 
-  /** Steps so far in which the store did what was asked. */
-  long done() {
+  /**
+   * Returns the number of successful operations so far. Throws {@link AssertionError} if a worker
+   * has failed.
+   */
+  long succeeded() {
     var problem = failure.get();
     if (problem != null) {
       throw new AssertionError("a worker of " + name() + " failed", problem);
     }
-    return done.get();
+    return succeeded.get();
   }
 
-  /** What became of its steps, in words. */
-  String tally() {
-    return "%d done, %d answered in vain, %d failed".formatted(done(), inVain.get(), failed.get());
+  /** Returns a summary of the operation counts by outcome. */
+  String summary() {
+    return "%d succeeded, %d had no effect, %d failed"
+        .formatted(succeeded(), noEffect.get(), failed.get());
   }
 
-  /** Waits for the operations under way. */
+  /** Stops the workers and waits for their in-flight operations to finish. */
   void stop() {
     stopped = true;
     try {
@@ -106,17 +114,17 @@ final class Workers {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while the workers of " + name() + " end", e);
+      throw new IllegalStateException("interrupted while stopping the workers of " + name(), e);
     }
   }
 
   void finish() {
-    workload.finish(stage);
+    workload.finish(context);
   }
 
-  /** Ends clients and recorders, and answers the files of the whole history. */
+  /** Closes the clients and recorders, and returns the files of the complete history. */
   List<Path> close() {
-    stage.close();
-    return stage.files();
+    context.close();
+    return context.files();
   }
 }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What the checkers say of the history of one workload. */
+/** The checkers' results for the history of one workload. */
 public record WorkloadResult(String workload, int operations, List<CheckResult> reports) {
   public WorkloadResult {
     reports = List.copyOf(reports);
@@ -27,9 +27,12 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
     return reports.stream().flatMap(report -> report.violations().stream()).toList();
   }
 
-  /** Whether every promise was kept, surely, and each checker had something to judge. */
-  boolean holds() {
-    return reports.stream().allMatch(report -> report.holds() && report.operations() > 0);
+  /**
+   * Returns whether every checker found the history definitely valid and had at least one operation
+   * to check.
+   */
+  boolean isValid() {
+    return reports.stream().allMatch(report -> report.isValid() && report.operations() > 0);
   }
 
   @Override
@@ -49,15 +52,17 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
   }
 
   private static String details(CheckResult report) {
-    var some =
+    var violationLines =
         report.violations().stream()
             .limit(5)
-            .map(each -> "\n  " + each.kind() + " of " + each.key() + ": " + each.why())
+            .map(
+                finding ->
+                    "\n  " + finding.kind() + " of " + finding.key() + ": " + finding.explanation())
             .collect(Collectors.joining());
-    return some
+    return violationLines
         + report.unknowns().stream()
             .limit(5)
-            .map(each -> "\n  " + each)
+            .map(finding -> "\n  " + finding)
             .collect(Collectors.joining());
   }
 }

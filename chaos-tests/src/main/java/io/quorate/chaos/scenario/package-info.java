@@ -1,13 +1,15 @@
 /**
- * Runs of workloads under nemeses, judged by checkers.
+ * Runs workloads under nemeses and checks the recorded histories, in the style of Jepsen.
  *
- * <p>A {@link io.quorate.chaos.scenario.Scenario} starts a cluster and the workloads, lets one
- * nemesis after the other strike (or two at once), and in the end lets all heal, reads everything a
- * last time and checks: the histories keep the promises, the nodes hold the same state, none logged
- * an error that was not provoked in its act, no process is left. Every strike opens a {@link
- * io.quorate.chaos.scenario.ProgressWindow}, in which each workload must get enough done, and which
- * stays open for a while when the fault is one that works by and by: what strikes while nothing
- * happens shows nothing. Each run leaves its histories, logs and a report in a folder of its name.
+ * <p>A {@link io.quorate.chaos.scenario.Scenario} starts a cluster and its workloads, and then runs
+ * the nemeses one or two at a time. After healing all faults, it performs final reads and checks
+ * that the histories are valid, the nodes have the same state, no node logged an error that its
+ * phase does not explain, and no process is left running.
+ *
+ * <p>A fault without concurrent operations tests nothing. Each fault therefore opens a {@link
+ * io.quorate.chaos.scenario.ProgressWindow}, in which every workload must complete a minimum number
+ * of operations. The window stays open longer for faults that take effect gradually. Each run
+ * leaves its histories, logs and report in a directory named after the scenario.
  */
 @NullMarked
 package io.quorate.chaos.scenario;

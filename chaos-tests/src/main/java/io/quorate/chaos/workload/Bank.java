@@ -24,14 +24,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Money goes from account to account, by transactions. However all accounts are read, at whatever
- * consistency, at once or by a scan in pages: the total is the same, because every read is of one
- * state.
+ * Jepsen's bank workload: transactions transfer money between accounts while readers sum the
+ * balances. The total must be constant at every consistency level, for both multi-gets and
+ * paginated scans, because every read sees a single snapshot.
  */
 public final class Bank implements Workload {
   private static final int ACCOUNTS = 8;
-  private static final int EACH = 100;
-  private static final int PAGE = 3;
+  private static final int INITIAL_BALANCE = 100;
+  private static final int PAGE_SIZE = 3;
   private static final List<Consistency> LEVELS =
       List.of(
           Consistency.LINEARIZABLE,
@@ -56,43 +56,44 @@ public final class Bank implements Workload {
   }
 
   @Override
-  public void prepare(WorkloadContext stage) {
-    var kv = stage.client().kv();
+  public void prepare(WorkloadContext context) {
+    var kv = context.client().kv();
     var deposits =
-        accounts(stage)
-            .map(account -> Op.put(account, Bytes.utf8(Integer.toString(EACH))))
+        accounts(context)
+            .map(account -> Op.put(account, Bytes.utf8(Integer.toString(INITIAL_BALANCE))))
             .toList();
-    stage.insist(
-        "the accounts are opened",
+    context.retry(
+        "the accounts are created",
         () -> kv.transaction(new Transaction(List.of(), deposits, List.of())));
-    // A node that lags would show no accounts at all at the weaker levels.
-    for (var node : stage.nodes()) {
-      read(stage.client(node).kv(), stage, stage.recorder("opened-" + node));
+    // Wait until every node has the accounts. At weak consistency levels, a lagging node would
+    // return none.
+    for (var node : context.nodes()) {
+      read(context.client(node).kv(), context, context.recorder("opened-" + node));
     }
   }
 
-  private static Stream<Bytes> accounts(WorkloadContext stage) {
-    return IntStream.range(0, ACCOUNTS).mapToObj(number -> account(stage, number));
+  private static Stream<Bytes> accounts(WorkloadContext context) {
+    return IntStream.range(0, ACCOUNTS).mapToObj(number -> account(context, number));
   }
 
-  private static Bytes account(WorkloadContext stage, int number) {
-    return Bytes.utf8(stage.key("account-" + number));
+  private static Bytes account(WorkloadContext context, int number) {
+    return Bytes.utf8(context.key("account-" + number));
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    var client = number == 0 ? stage.client() : stage.client(stage.node(number));
-    var recorder = stage.recorder("worker-" + number);
-    var random = stage.random(number);
+  public Worker worker(WorkloadContext context, int number) {
+    var client = number == 0 ? context.client() : context.client(context.node(number));
+    var recorder = context.recorder("worker-" + number);
+    var random = context.random(number);
     return () -> {
-      var dice = random.nextInt(100);
+      var roll = random.nextInt(100);
       var kv = client.kv();
-      if (dice < 50) {
-        transfer(kv, stage, random);
-      } else if (dice < 80) {
-        readAtOnce(level(kv, random), stage, recorder);
+      if (roll < 50) {
+        transfer(kv, context, random);
+      } else if (roll < 80) {
+        readByMultiGet(level(kv, random), context, recorder);
       } else {
-        readByPages(level(kv, random), stage, recorder);
+        readByPages(level(kv, random), context, recorder);
       }
     };
   }
@@ -101,27 +102,27 @@ public final class Bank implements Workload {
     return kv.withConsistency(LEVELS.get(random.nextInt(LEVELS.size())));
   }
 
-  private static void transfer(Kv kv, WorkloadContext stage, SplittableRandom random) {
+  private static void transfer(Kv kv, WorkloadContext context, SplittableRandom random) {
     var from = random.nextInt(ACCOUNTS);
     var to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
-    var keys = List.of(account(stage, from), account(stage, to));
-    var found = kv.multiGet(keys).kvs().stream().map(each -> each.orElseThrow()).toList();
+    var keys = List.of(account(context, from), account(context, to));
+    var found = kv.multiGet(keys).kvs().stream().map(account -> account.orElseThrow()).toList();
     var amount = Math.min(1 + random.nextInt(5), balance(found.get(0)));
     var transfer =
-        Transaction.when(same(found.get(0)), same(found.get(1)))
+        Transaction.when(unchanged(found.get(0)), unchanged(found.get(1)))
             .then(
-                Op.put(keys.get(0), changed(found.get(0), -amount)),
-                Op.put(keys.get(1), changed(found.get(1), amount)));
+                Op.put(keys.get(0), adjustedBalance(found.get(0), -amount)),
+                Op.put(keys.get(1), adjustedBalance(found.get(1), amount)));
     if (!kv.transaction(transfer).succeeded()) {
-      throw new NothingDoneException("another transfer was faster");
+      throw new NoEffectException("conflict with a concurrent transfer");
     }
   }
 
-  private static Compare same(KeyValue account) {
+  private static Compare unchanged(KeyValue account) {
     return Compare.version(account.key()).equalTo(account.version());
   }
 
-  private static Bytes changed(KeyValue account, long amount) {
+  private static Bytes adjustedBalance(KeyValue account, long amount) {
     return Bytes.utf8(Long.toString(balance(account) + amount));
   }
 
@@ -129,14 +130,16 @@ public final class Bank implements Workload {
     return Long.parseLong(account.valueString());
   }
 
-  private static void readAtOnce(Kv kv, WorkloadContext stage, Recorder recorder) {
+  private static void readByMultiGet(Kv kv, WorkloadContext context, Recorder recorder) {
     record(
         recorder,
-        () -> kv.multiGet(accounts(stage).toList()).kvs().stream().flatMap(each -> each.stream()));
+        () ->
+            kv.multiGet(accounts(context).toList()).kvs().stream()
+                .flatMap(account -> account.stream()));
   }
 
-  private static void readByPages(Kv kv, WorkloadContext stage, Recorder recorder) {
-    var options = ScanOptions.prefix(stage.key("account-")).withLimit(PAGE);
+  private static void readByPages(Kv kv, WorkloadContext context, Recorder recorder) {
+    var options = ScanOptions.prefix(context.key("account-")).withLimit(PAGE_SIZE);
     record(
         recorder,
         () -> {
@@ -157,7 +160,8 @@ public final class Bank implements Workload {
       reading.get().forEach(account -> balances.put(account.keyString(), balance(account)));
       if (balances.isEmpty()) {
         recorded.fail();
-        throw new NothingDoneException("a new node, whose state is from before the accounts");
+        throw new NoEffectException(
+            "the node is new and has not applied the creation of the accounts yet");
       }
       recorded.ok(balances, Completion.NONE);
     } catch (QuorateException e) {
@@ -166,19 +170,19 @@ public final class Bank implements Workload {
     }
   }
 
-  private static void read(Kv kv, WorkloadContext stage, Recorder recorder) {
-    stage.insist(
-        "all balances",
+  private static void read(Kv kv, WorkloadContext context, Recorder recorder) {
+    context.retry(
+        "all balances are read",
         () -> {
-          readAtOnce(kv, stage, recorder);
+          readByMultiGet(kv, context, recorder);
           return true;
         });
   }
 
   @Override
-  public void finish(WorkloadContext stage) {
-    for (var node : stage.nodes()) {
-      read(stage.client(node).kv(), stage, stage.recorder("final-" + node));
+  public void finish(WorkloadContext context) {
+    for (var node : context.nodes()) {
+      read(context.client(node).kv(), context, context.recorder("final-" + node));
     }
   }
 }

@@ -26,12 +26,15 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * A number that all workers count up, each by reading it and writing one more if nobody was faster.
- * Either an unknown outcome stays unknown; or calls have so little time that many end so, and each
- * is resolved: then every step counts exactly once or not at all, and it is known which.
+ * A counter workload in which all workers increment one key with a read followed by a conditional
+ * write.
+ *
+ * <p>The plain variant records unknown outcomes as indeterminate. The exactly-once variant uses a
+ * short timeout to provoke many unknown outcomes and resolves each of them, so every increment is
+ * known to have been applied either exactly once or not at all.
  */
 public final class Counter implements Workload {
-  private static final Duration IMPATIENT = Duration.ofMillis(300);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
   private final String name;
   private final boolean resolving;
@@ -45,7 +48,7 @@ public final class Counter implements Workload {
     return new Counter("counter", false);
   }
 
-  /** The one that resolves. */
+  /** Returns the variant that resolves every unknown outcome. */
   public static Counter exactlyOnce() {
     return new Counter("exactly-once", true);
   }
@@ -66,30 +69,30 @@ public final class Counter implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    var client = number == 0 || resolving ? stage.client() : stage.client(stage.node(number));
-    return new Client(stage, client, number);
+  public Worker worker(WorkloadContext context, int number) {
+    var client = number == 0 || resolving ? context.client() : context.client(context.node(number));
+    return new Client(context, client, number);
   }
 
-  private static String key(WorkloadContext stage) {
-    return stage.key("sum");
+  private static String key(WorkloadContext context) {
+    return context.key("sum");
   }
 
   private final class Client implements Worker {
-    private final WorkloadContext stage;
+    private final WorkloadContext context;
     private final String key;
     private final QuorateClient client;
     private final Kv kv;
     private final Recorder recorder;
     private final SplittableRandom random;
 
-    Client(WorkloadContext stage, QuorateClient client, int number) {
-      this.stage = stage;
-      this.key = key(stage);
+    Client(WorkloadContext context, QuorateClient client, int number) {
+      this.context = context;
+      this.key = key(context);
       this.client = client;
-      this.kv = resolving ? client.kv().withTimeout(IMPATIENT) : client.kv();
-      this.recorder = stage.recorder("worker-" + number);
-      this.random = stage.random(number);
+      this.kv = resolving ? client.kv().withTimeout(SHORT_TIMEOUT) : client.kv();
+      this.recorder = context.recorder("worker-" + number);
+      this.random = context.random(number);
     }
 
     @Override
@@ -106,12 +109,12 @@ public final class Counter implements Workload {
       try {
         if (!increment()) {
           add.fail();
-          throw new NothingDoneException("somebody was faster");
+          throw new NoEffectException("conflict with a concurrent increment");
         }
         add.ok(Completion.NONE);
       } catch (QuorateException e) {
         if (resolving && e.outcome() == Outcome.UNKNOWN) {
-          settle(add, e);
+          resolveAndRecord(add, e);
         } else {
           Recording.failed(add, e);
         }
@@ -119,11 +122,12 @@ public final class Counter implements Workload {
       }
     }
 
-    /** False: somebody was faster. */
+    /** Attempts one increment. Returns false if a concurrent write changed the counter first. */
     private boolean increment() {
-      var seen = kv.get(key).kv();
-      long version = seen.map(pair -> pair.version()).orElse(0L);
-      var next = Long.toString(seen.map(pair -> Long.parseLong(pair.valueString())).orElse(0L) + 1);
+      var current = kv.get(key).kv();
+      long version = current.map(pair -> pair.version()).orElse(0L);
+      var next =
+          Long.toString(current.map(pair -> Long.parseLong(pair.valueString())).orElse(0L) + 1);
       if (random.nextBoolean()) {
         var transaction =
             Transaction.when(Compare.version(key).equalTo(version)).then(Op.put(key, next));
@@ -132,12 +136,12 @@ public final class Counter implements Workload {
       try {
         kv.put(key, next, PutOptions.defaults().ifVersion(version));
         return true;
-      } catch (PreconditionFailedException faster) {
+      } catch (PreconditionFailedException e) {
         return false;
       }
     }
 
-    private void settle(RecordedOperation add, QuorateException unknown) {
+    private void resolveAndRecord(RecordedOperation add, QuorateException unknown) {
       var operation = unknown.operationId().orElseThrow(() -> unknown);
       var resolution = resolve(operation);
       if (resolution.isEmpty()) {
@@ -149,26 +153,32 @@ public final class Counter implements Workload {
       }
     }
 
-    /** Empty when the session has expired: then nobody knows. */
+    /**
+     * Resolves the operation. Returns empty if the session has expired, in which case the outcome
+     * stays unknown.
+     */
     private Optional<OperationOutcome> resolve(OperationId operation) {
-      return stage.insist(
+      return context.retry(
           operation + " is resolved",
           () -> {
             try {
               return Optional.of(client.resolve(operation));
-            } catch (SessionExpiredException gone) {
+            } catch (SessionExpiredException e) {
               return Optional.empty();
             }
           });
     }
   }
 
-  // A transaction whose comparison failed was carried out too, but wrote nothing.
+  // A transaction whose comparison failed also counts as applied, but it wrote nothing.
   private static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution
             .result()
-            .map(result -> !(result instanceof OpResult.Transaction each) || each.succeeded())
+            .map(
+                result ->
+                    !(result instanceof OpResult.Transaction transaction)
+                        || transaction.succeeded())
             .orElse(true);
   }
 
@@ -186,14 +196,14 @@ public final class Counter implements Workload {
   }
 
   @Override
-  public void finish(WorkloadContext stage) {
-    var recorder = stage.recorder("final");
-    for (var node : stage.nodes()) {
-      var kv = stage.client(node).kv();
-      stage.insist(
-          "the final count at " + node,
+  public void finish(WorkloadContext context) {
+    var recorder = context.recorder("final");
+    for (var node : context.nodes()) {
+      var kv = context.client(node).kv();
+      context.retry(
+          "the final read on " + node + " succeeds",
           () -> {
-            read(kv, key(stage), recorder);
+            read(kv, key(context), recorder);
             return true;
           });
     }

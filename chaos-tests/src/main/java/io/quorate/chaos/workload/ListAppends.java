@@ -22,13 +22,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Transactions that read one to three lists of numbers and append to some of them, or do nothing
- * when another was faster: strictly serializable. Elle's workload.
+ * Elle's list-append workload, which checks strict serializability. Each transaction reads one to
+ * three lists of integers and appends to some of them, or has no effect if it conflicts with
+ * another transaction.
  */
 public final class ListAppends implements Workload {
   private static final int KEYS = 4;
-  private static final int TRANSACTIONS = 80;
-  private static final int MOST_KEYS = 3;
+  private static final int TRANSACTIONS_PER_GENERATION = 80;
+  private static final int MAX_KEYS_PER_TRANSACTION = 3;
 
   private final AtomicInteger transactions = new AtomicInteger();
   private final AtomicLong elements = new AtomicLong();
@@ -49,19 +50,22 @@ public final class ListAppends implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    var client = number == 0 ? stage.client() : stage.client(stage.node(number));
-    return new Client(stage, client.kv(), number);
+  public Worker worker(WorkloadContext context, int number) {
+    var client = number == 0 ? context.client() : context.client(context.node(number));
+    return new Client(context, client.kv(), number);
   }
 
-  private static String key(WorkloadContext stage, int number) {
-    return stage.key(Integer.toString(number));
+  private static String key(WorkloadContext context, int number) {
+    return context.key(Integer.toString(number));
   }
 
-  /** Reads a list and perhaps appends to it. {@code element}: 0 = it only reads. */
+  /** A read of one list, followed by an append of {@code element} unless that is 0. */
   private record Step(String key, long element) {
-    /** As in a history; {@code seen}: null = not known yet. */
-    Stream<Object> described(Optional<List<Long>> seen) {
+    /**
+     * Returns this step as micro-operations of a history. The value read is null while it is not
+     * yet known.
+     */
+    Stream<Object> microOperations(Optional<List<Long>> seen) {
       Object read = Arrays.asList("r", key, seen.orElse(null));
       return element == 0
           ? Stream.of(read)
@@ -70,30 +74,31 @@ public final class ListAppends implements Workload {
   }
 
   private final class Client implements Worker {
-    private final WorkloadContext stage;
+    private final WorkloadContext context;
     private final Kv kv;
     private final Recorder recorder;
     private final SplittableRandom random;
 
-    Client(WorkloadContext stage, Kv kv, int number) {
-      this.stage = stage;
+    Client(WorkloadContext context, Kv kv, int number) {
+      this.context = context;
       this.kv = kv;
-      this.recorder = stage.recorder("worker-" + number);
-      this.random = stage.random(number);
+      this.recorder = context.recorder("worker-" + number);
+      this.random = context.random(number);
     }
 
     @Override
     public void step() {
       var steps = plan();
-      var asked = steps.stream().flatMap(step -> step.described(Optional.empty())).toList();
-      var recorded = recorder.invoke(OperationKind.TXN, null, asked);
+      var invocation =
+          steps.stream().flatMap(step -> step.microOperations(Optional.empty())).toList();
+      var recorded = recorder.invoke(OperationKind.TXN, null, invocation);
       try {
         var found = kv.multiGet(steps.stream().map(step -> Bytes.utf8(step.key())).toList()).kvs();
         if (!append(steps, found)) {
           recorded.fail();
-          throw new NothingDoneException("another transaction was faster");
+          throw new NoEffectException("conflict with a concurrent transaction");
         }
-        recorded.ok(described(steps, found), Completion.NONE);
+        recorded.ok(microOperations(steps, found), Completion.NONE);
       } catch (QuorateException e) {
         Recording.failed(recorded, e);
         throw e;
@@ -101,18 +106,21 @@ public final class ListAppends implements Workload {
     }
 
     private List<Step> plan() {
-      var first = transactions.getAndIncrement() / TRANSACTIONS * KEYS;
-      var count = 1 + random.nextInt(MOST_KEYS);
-      var at = random.nextInt(KEYS);
+      var first = transactions.getAndIncrement() / TRANSACTIONS_PER_GENERATION * KEYS;
+      var count = 1 + random.nextInt(MAX_KEYS_PER_TRANSACTION);
+      var offset = random.nextInt(KEYS);
       var steps = new ArrayList<Step>();
       for (var i = 0; i < count; i++) {
         var element = random.nextInt(100) < 60 ? elements.incrementAndGet() : 0;
-        steps.add(new Step(key(stage, first + (at + i) % KEYS), element));
+        steps.add(new Step(key(context, first + (offset + i) % KEYS), element));
       }
       return steps;
     }
 
-    /** False: another transaction was faster, and nothing happened. */
+    /**
+     * Commits the appends. Returns false, without any effect, if a concurrent transaction changed
+     * one of the lists.
+     */
     private boolean append(List<Step> steps, List<Optional<KeyValue>> found) {
       var compares = new ArrayList<Compare>();
       var puts = new ArrayList<Op>();
@@ -124,7 +132,7 @@ public final class ListAppends implements Workload {
           puts.add(Op.put(step.key(), appended(found.get(i), step.element())));
         }
       }
-      // What only reads was read of one state.
+      // A read-only transaction needs no commit, because the multi-get read a single snapshot.
       return puts.isEmpty()
           || kv.transaction(new Transaction(compares, puts, List.of())).succeeded();
     }
@@ -141,30 +149,33 @@ public final class ListAppends implements Workload {
         .toList();
   }
 
-  private static List<Object> described(List<Step> steps, List<Optional<KeyValue>> found) {
-    var micros = new ArrayList<Object>();
+  private static List<Object> microOperations(List<Step> steps, List<Optional<KeyValue>> found) {
+    var operations = new ArrayList<Object>();
     for (var i = 0; i < steps.size(); i++) {
-      steps.get(i).described(Optional.of(elements(found.get(i)))).forEach(micros::add);
+      steps.get(i).microOperations(Optional.of(elements(found.get(i)))).forEach(operations::add);
     }
-    return micros;
+    return operations;
   }
 
   @Override
-  public void finish(WorkloadContext stage) {
-    var recorder = stage.recorder("final");
-    var keys = (transactions.get() / TRANSACTIONS + 1) * KEYS;
-    for (var node : stage.nodes()) {
-      var kv = stage.client(node).kv();
+  public void finish(WorkloadContext context) {
+    var recorder = context.recorder("final");
+    var keys = (transactions.get() / TRANSACTIONS_PER_GENERATION + 1) * KEYS;
+    for (var node : context.nodes()) {
+      var kv = context.client(node).kv();
       for (var first = 0; first < keys; first += KEYS) {
         var steps = new ArrayList<Step>();
         for (var key = first; key < first + KEYS; key++) {
-          steps.add(new Step(key(stage, key), 0));
+          steps.add(new Step(key(context, key), 0));
         }
-        var asked = steps.stream().flatMap(step -> step.described(Optional.empty())).toList();
-        var recorded = recorder.invoke(OperationKind.TXN, null, asked);
-        var wanted = steps.stream().map(step -> Bytes.utf8(step.key())).toList();
-        var found = stage.insist("final reads at " + node, () -> kv.multiGet(wanted).kvs());
-        recorded.ok(described(steps, found), Completion.NONE);
+        var invocation =
+            steps.stream().flatMap(step -> step.microOperations(Optional.empty())).toList();
+        var recorded = recorder.invoke(OperationKind.TXN, null, invocation);
+        var keysToRead = steps.stream().map(step -> Bytes.utf8(step.key())).toList();
+        var found =
+            context.retry(
+                "the final reads on " + node + " succeed", () -> kv.multiGet(keysToRead).kvs());
+        recorded.ok(microOperations(steps, found), Completion.NONE);
       }
     }
   }

@@ -19,20 +19,27 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A lock that is a key bound to a lease: whoever creates it holds it, until the key goes with the
- * lease. The create index is the fence, under which the holder writes what the lock protects. Half
- * of the holders let the lease run out instead of ending it.
+ * A distributed lock workload. The lock is a key attached to a lease: the client that creates the
+ * key holds the lock until the lease ends. The key's create index is the fencing token for the
+ * holder's writes to the protected key. Half of the holders let the lease expire instead of
+ * revoking it.
  */
 public final class Locks implements Workload {
   private static final Duration TTL = Duration.ofSeconds(1);
 
-  /** Cluster time may run 5 % faster than the holder's clock while it approaches the wall's. */
-  private static final double RELIED_ON = 0.9;
+  /**
+   * The fraction of the TTL that a holder relies on. Cluster time may run 5% faster than the
+   * holder's clock while it catches up with the wall clock.
+   */
+  private static final double SAFE_TTL_FRACTION = 0.9;
 
   private static final int WRITES = 3;
 
-  /** What others do, at leisure, in the second until a lock is free that was left to its lease. */
-  private static final int STEPS_OF_OTHERS = 50;
+  /**
+   * The approximate number of steps that other workloads complete in the second that an abandoned
+   * lock takes to expire.
+   */
+  private static final int STEPS_PER_TTL = 50;
 
   @Override
   public String name() {
@@ -50,70 +57,72 @@ public final class Locks implements Workload {
   }
 
   @Override
-  public int enough(int usual) {
-    return Math.ceilDiv(usual, STEPS_OF_OTHERS);
+  public int minOperations(int defaultCount) {
+    return Math.ceilDiv(defaultCount, STEPS_PER_TTL);
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    var client = number == 0 ? stage.client() : stage.client(stage.node(number));
-    return new Contender(stage, client, number);
+  public Worker worker(WorkloadContext context, int number) {
+    var client = number == 0 ? context.client() : context.client(context.node(number));
+    return new Contender(context, client, number);
   }
 
   private static final class Contender implements Worker {
     private final QuorateClient client;
     private final String lock;
     private final String data;
-    // Two, because a holder and its release are told apart from others by the process, which must
-    // not change for a write of unknown outcome in between.
-    private final Recorder holding;
-    private final Recorder writing;
+    // Locking and writing use separate recorders. The checker matches a release to its acquisition
+    // by process ID, and a write with an unknown outcome in between would change that ID.
+    private final Recorder lockRecorder;
+    private final Recorder writeRecorder;
     private final SplittableRandom random;
     private final int number;
     private int written;
 
-    Contender(WorkloadContext stage, QuorateClient client, int number) {
+    Contender(WorkloadContext context, QuorateClient client, int number) {
       this.client = client;
-      this.lock = stage.key("lock");
-      this.data = stage.key("data");
-      this.holding = stage.recorder("holder-" + number);
-      this.writing = stage.recorder("writer-" + number);
-      this.random = stage.random(number);
+      this.lock = context.key("lock");
+      this.data = context.key("data");
+      this.lockRecorder = context.recorder("holder-" + number);
+      this.writeRecorder = context.recorder("writer-" + number);
+      this.random = context.random(number);
       this.number = number;
     }
 
     @Override
     public void step() {
       if (client.kv().get(lock).found()) {
-        throw new NothingDoneException("somebody has it");
+        throw new NoEffectException("the lock is held");
       }
-      var asked = System.nanoTime();
+      var requestedAt = System.nanoTime();
       var lease = client.leases().grant(TTL).id();
-      var until = asked + (long) (TTL.toNanos() * RELIED_ON);
-      var fence = acquire(lease, until);
-      if (fence == 0) {
+      var validUntil = requestedAt + (long) (TTL.toNanos() * SAFE_TTL_FRACTION);
+      var fencingToken = acquire(lease, validUntil);
+      if (fencingToken == 0) {
         client.leases().revoke(lease);
-        throw new NothingDoneException("somebody was faster");
+        throw new NoEffectException("another client acquired the lock first");
       }
       for (var i = 0; i < WRITES; i++) {
-        write(fence);
+        write(fencingToken);
       }
       if (random.nextBoolean()) {
-        var release = holding.invoke(OperationKind.RELEASE, lock, null);
-        // Whatever becomes of it, from now on nobody relies on the lock.
+        var release = lockRecorder.invoke(OperationKind.RELEASE, lock, null);
+        // The holder stops relying on the lock now, whether or not the revocation succeeds.
         release.ok(Completion.NONE);
         client.leases().revoke(lease);
       }
     }
 
-    /** The fence; 0 = somebody else has the lock. */
-    private long acquire(long lease, long until) {
-      var acquire = holding.invoke(OperationKind.ACQUIRE, lock, null);
+    /**
+     * Tries to acquire the lock. Returns the fencing token, or 0 if another client holds the lock.
+     */
+    private long acquire(long lease, long validUntil) {
+      var acquire = lockRecorder.invoke(OperationKind.ACQUIRE, lock, null);
       try {
         var options = PutOptions.defaults().ifAbsent().withLease(lease);
-        var fence = client.kv().put(lock, Integer.toString(number), options).createIndex();
-        acquire.ok(fence, Completion.granted(fence, until));
-        return fence;
+        var fencingToken = client.kv().put(lock, Integer.toString(number), options).createIndex();
+        acquire.ok(fencingToken, Completion.granted(fencingToken, validUntil));
+        return fencingToken;
       } catch (PreconditionFailedException taken) {
         acquire.fail();
         return 0;
@@ -123,17 +132,21 @@ public final class Locks implements Workload {
       }
     }
 
-    /** Refused when the lock is another's by now. */
-    private void write(long fence) {
+    /**
+     * Writes the protected key under the fencing token. The write fails if the lock has since been
+     * lost.
+     */
+    private void write(long fencingToken) {
       var value = number + "-" + written++;
-      var write = writing.invoke(OperationKind.WRITE, data, value);
+      var write = writeRecorder.invoke(OperationKind.WRITE, data, value);
       try {
         var transaction =
-            Transaction.when(Compare.createIndex(lock).equalTo(fence)).then(Op.put(data, value));
+            Transaction.when(Compare.createIndex(lock).equalTo(fencingToken))
+                .then(Op.put(data, value));
         var result = client.kv().transaction(transaction);
         if (result.succeeded()) {
           var put = (OpResult.Put) result.results().get(0);
-          write.ok(Completion.fenced(fence, new Version(put.createIndex(), put.version())));
+          write.ok(Completion.fenced(fencingToken, new Version(put.createIndex(), put.version())));
         } else {
           write.fail();
         }

@@ -39,16 +39,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of every kind, with and without preconditions, at every concern, with so little time that
- * they end in every way there is. What the caller was told must be what {@code resolve} says, asked
- * by another client; and what was unknown is recorded as resolved, so that the checkers hold it
- * against the keys. Between them reads at every level, from any node, in the writer's session.
+ * Checks that reported write outcomes are truthful. Workers send every kind of write, with and
+ * without preconditions and at every write concern, using timeouts short enough to produce every
+ * possible outcome.
+ *
+ * <p>The outcome that the caller received must match what {@code resolve} returns to a second
+ * client. Unknown outcomes are recorded as they were resolved, so that the checkers compare them
+ * with the keys' values. Between writes, the same session reads from any node at every consistency
+ * level.
  */
 public final class Outcomes implements Workload {
   private static final int KEYS = 3;
-  private static final int OPERATIONS = 300;
-  private static final int SHORTEST_MS = 20;
-  private static final int LONGEST_MS = 1_000;
+  private static final int OPERATIONS_PER_GENERATION = 300;
+  private static final int MIN_TIMEOUT_MS = 20;
+  private static final int MAX_TIMEOUT_MS = 1_000;
   private static final long UNCONDITIONAL = -1;
 
   private static final List<ReadPreference> PREFERENCES = List.of(ReadPreference.values());
@@ -83,50 +87,60 @@ public final class Outcomes implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    return new User(stage, number);
+  public Worker worker(WorkloadContext context, int number) {
+    return new User(context, number);
   }
 
   @Override
-  public void finish(WorkloadContext stage) {
-    var keys = (operations.get() / OPERATIONS + 1) * KEYS;
-    stage.readEverywhere(
-        IntStream.range(0, keys).mapToObj(key -> Bytes.utf8(key(stage, key))).toList());
+  public void finish(WorkloadContext context) {
+    var keys = (operations.get() / OPERATIONS_PER_GENERATION + 1) * KEYS;
+    context.readOnAllNodes(
+        IntStream.range(0, keys).mapToObj(key -> Bytes.utf8(key(context, key))).toList());
   }
 
-  private static String key(WorkloadContext stage, int number) {
-    return stage.key(Integer.toString(number));
+  private static String key(WorkloadContext context, int number) {
+    return context.key(Integer.toString(number));
   }
 
   private final class User implements Worker {
-    private final WorkloadContext stage;
+    private final WorkloadContext context;
     private final QuorateClient client;
 
-    /** A client settles what it was told: only another one can still ask for that. */
-    private final QuorateClient judge;
+    /**
+     * A second client for resolving operations. The writing client acknowledges each result that it
+     * receives, after which only another client can still query it.
+     */
+    private final QuorateClient resolver;
 
     private final Recorder recorder;
     private final SplittableRandom random;
     private final int number;
-    private final Map<String, Long> seen = new HashMap<>();
+    private final Map<String, Long> knownVersions = new HashMap<>();
 
-    /** Covers all that this session wrote and read; null = no read has shown it yet. */
+    /**
+     * A token that covers all writes and reads of this session, or null until a read has returned
+     * such a token.
+     */
     private @Nullable ConsistencyToken token;
 
     private int written;
 
-    User(WorkloadContext stage, int number) {
-      this.stage = stage;
-      this.client = stage.client();
-      this.judge = stage.client();
-      this.recorder = stage.recorder("user-" + number);
-      this.random = stage.random(number);
+    User(WorkloadContext context, int number) {
+      this.context = context;
+      this.client = context.client();
+      this.resolver = context.client();
+      this.recorder = context.recorder("user-" + number);
+      this.random = context.random(number);
       this.number = number;
     }
 
     @Override
     public void step() {
-      var key = key(stage, operations.getAndIncrement() / OPERATIONS * KEYS + random.nextInt(KEYS));
+      var key =
+          key(
+              context,
+              operations.getAndIncrement() / OPERATIONS_PER_GENERATION * KEYS
+                  + random.nextInt(KEYS));
       if (random.nextBoolean()) {
         read(key);
       } else {
@@ -140,17 +154,18 @@ public final class Outcomes implements Workload {
       var read = recorder.invoke(OperationKind.READ, key, null);
       try {
         var found = client.kv().withConsistency(level).withReadPreference(preference).get(key);
-        // The token is the session's: so is the promise.
-        var promise =
+        // The token belongs to this session, so the read must satisfy the session guarantees.
+        var guarantee =
             level instanceof Consistency.AtLeast ? "session" : level.toString().split(":", 2)[0];
         read.ok(
-            found.valueString().orElse(null), Recording.read(found.kv(), found.header(), promise));
-        seen.put(key, found.kv().map(kv -> kv.version()).orElse(0L));
-        var shown = found.header().token();
+            found.valueString().orElse(null),
+            Recording.read(found.kv(), found.header(), guarantee));
+        knownVersions.put(key, found.kv().map(kv -> kv.version()).orElse(0L));
+        var readToken = found.header().token();
         if (token != null) {
-          token = token.max(shown);
+          token = token.max(readToken);
         } else if (level.equals(Consistency.LINEARIZABLE)) {
-          token = shown;
+          token = readToken;
         }
       } catch (QuorateException e) {
         read.fail();
@@ -163,7 +178,7 @@ public final class Outcomes implements Workload {
         case 0 -> Consistency.LEASE;
         case 1 -> Consistency.SESSION;
         case 2 -> Consistency.EVENTUAL;
-        case 3 -> Consistency.bounded(Duration.ofMillis(1 + random.nextInt(LONGEST_MS)));
+        case 3 -> Consistency.bounded(Duration.ofMillis(1 + random.nextInt(MAX_TIMEOUT_MS)));
         case 4 -> token == null ? Consistency.LINEARIZABLE : Consistency.atLeast(token);
         default -> Consistency.LINEARIZABLE;
       };
@@ -172,7 +187,7 @@ public final class Outcomes implements Workload {
     private void write(String key) {
       token = null;
       var value = random.nextInt(4) == 0 ? null : number + "-" + written++;
-      var expected = random.nextBoolean() ? UNCONDITIONAL : seen.getOrDefault(key, 0L);
+      var expected = random.nextBoolean() ? UNCONDITIONAL : knownVersions.getOrDefault(key, 0L);
       if (value == null && expected == 0) {
         expected = UNCONDITIONAL;
       }
@@ -180,16 +195,16 @@ public final class Outcomes implements Workload {
           client
               .kv()
               .withWriteConcern(CONCERNS.get(random.nextInt(CONCERNS.size())))
-              .withTimeout(Duration.ofMillis(random.nextInt(SHORTEST_MS, LONGEST_MS)));
+              .withTimeout(Duration.ofMillis(random.nextInt(MIN_TIMEOUT_MS, MAX_TIMEOUT_MS)));
       var write = invoke(key, value, expected);
       try {
         var done =
             random.nextBoolean()
                 ? transact(kv, key, value, expected)
                 : send(kv, key, value, expected);
-        var told = WriteOutcome.of(done.result());
-        told.complete(write);
-        compare(told, done.operation());
+        var reported = WriteOutcome.of(done.result());
+        reported.complete(write);
+        compare(reported, done.operation());
       } catch (QuorateException e) {
         failed(write, e);
         throw e;
@@ -207,23 +222,23 @@ public final class Outcomes implements Workload {
           expected == UNCONDITIONAL ? null : new Version(0, expected));
     }
 
-    private Done send(Kv kv, String key, @Nullable String value, long expected) {
+    private Completed send(Kv kv, String key, @Nullable String value, long expected) {
       if (value == null) {
         var options = DeleteOptions.defaults();
         var delete =
             kv.delete(key, expected == UNCONDITIONAL ? options : options.ifVersion(expected));
-        return new Done(
+        return new Completed(
             new OpResult.Delete(delete.deleted(), delete.previous()), delete.write().operationId());
       }
       var options = PutOptions.defaults();
       var put =
           kv.put(key, value, expected == UNCONDITIONAL ? options : options.ifVersion(expected));
-      return new Done(
+      return new Completed(
           new OpResult.Put(put.version(), put.createIndex(), put.previous()),
           put.write().operationId());
     }
 
-    private Done transact(Kv kv, String key, @Nullable String value, long expected) {
+    private Completed transact(Kv kv, String key, @Nullable String value, long expected) {
       var condition =
           expected == UNCONDITIONAL
               ? Transaction.when()
@@ -233,50 +248,55 @@ public final class Outcomes implements Workload {
               condition
                   .then(value == null ? Op.delete(key) : Op.put(key, value))
                   .otherwise(Op.get(key)));
-      return new Done(
+      return new Completed(
           new OpResult.Transaction(done.succeeded(), done.results()), done.write().operationId());
     }
 
     private void failed(RecordedOperation write, QuorateException failure) {
-      var told = WriteOutcome.of(failure);
+      var reported = WriteOutcome.of(failure);
       var operation = failure.operationId();
-      if (told.outcome() != Outcome.UNKNOWN || operation.isEmpty()) {
-        told.complete(write);
-        operation.ifPresent(sent -> compare(told, sent));
+      if (reported.outcome() != Outcome.UNKNOWN || operation.isEmpty()) {
+        reported.complete(write);
+        operation.ifPresent(sent -> compare(reported, sent));
         return;
       }
-      var resolved = resolve(judge, operation.get());
-      // Final: the second answer is the first. It also lets the session forget the operation.
+      var resolved = resolve(resolver, operation.get());
+      // A resolution is final, so resolving again must give the same result. This call also lets
+      // the session discard the operation.
       resolved.ifPresent(first -> compare(first, operation.get(), client));
-      resolved.orElse(told).complete(write);
+      resolved.orElse(reported).complete(write);
     }
 
-    private void compare(WriteOutcome told, OperationId operation) {
-      compare(told, operation, judge);
+    private void compare(WriteOutcome reported, OperationId operation) {
+      compare(reported, operation, resolver);
     }
 
-    private void compare(WriteOutcome told, OperationId operation, QuorateClient by) {
-      var resolved = resolve(by, operation);
-      if (resolved.filter(told::contradicts).isPresent()) {
+    private void compare(
+        WriteOutcome reported, OperationId operation, QuorateClient resolvingClient) {
+      var resolved = resolve(resolvingClient, operation);
+      if (resolved.filter(reported::contradicts).isPresent()) {
         throw new AssertionError(
-            "the caller of %s was told %s, but resolve says %s"
-                .formatted(operation, told, resolved.get()));
+            "operation %s returned %s to its caller, but resolve returned %s"
+                .formatted(operation, reported, resolved.get()));
       }
     }
 
-    /** Empty when the session has expired: then nobody knows. */
-    private Optional<WriteOutcome> resolve(QuorateClient by, OperationId operation) {
-      return stage.insist(
+    /**
+     * Resolves the operation. Returns empty if the session has expired, in which case the outcome
+     * stays unknown.
+     */
+    private Optional<WriteOutcome> resolve(QuorateClient resolvingClient, OperationId operation) {
+      return context.retry(
           operation + " is resolved",
           () -> {
             try {
-              return Optional.of(WriteOutcome.of(by.resolve(operation)));
-            } catch (SessionExpiredException gone) {
+              return Optional.of(WriteOutcome.of(resolvingClient.resolve(operation)));
+            } catch (SessionExpiredException e) {
               return Optional.empty();
             }
           });
     }
   }
 
-  private record Done(OpResult result, OperationId operation) {}
+  private record Completed(OpResult result, OperationId operation) {}
 }

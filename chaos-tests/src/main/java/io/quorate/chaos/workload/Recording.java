@@ -10,11 +10,14 @@ import io.quorate.history.RecordedOperation;
 import io.quorate.history.Version;
 import java.util.Optional;
 
-/** What the store says, in the terms of a history. */
+/** Converts client results and exceptions into history completions. */
 final class Recording {
   private Recording() {}
 
-  /** Not applied is a failure; everything else may have happened. */
+  /**
+   * Records a failed write as {@code fail} if it was definitely not applied, and as {@code info}
+   * (indeterminate) otherwise.
+   */
   static void failed(RecordedOperation write, QuorateException failure) {
     if (failure.outcome() == Outcome.NOT_APPLIED) {
       write.fail();
@@ -32,10 +35,10 @@ final class Recording {
     return new Version(put.createIndex(), put.version());
   }
 
-  static Completion read(Optional<KeyValue> found, ResponseHeader evidence, String consistency) {
+  static Completion read(Optional<KeyValue> found, ResponseHeader header, String consistency) {
     return new Completion(
         found.map(kv -> new Version(kv.createIndex(), kv.version())).orElse(null),
-        evidence.node(),
+        header.node(),
         null,
         consistency,
         null);

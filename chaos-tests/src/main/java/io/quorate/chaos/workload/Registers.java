@@ -23,18 +23,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Keys that are read, written, compared and set, and deleted, by all workers at once: linearizable
- * key by key. Two workers have ordinary clients; one for each node calls that node alone, and reads
- * more than it writes; what they do is recorded by the clients themselves, with the version that a
- * compare-and-set expects. Another for each node reads without any client, which would give a node
- * up that is silent: its call is there when the node wakes up.
+ * A register workload: all workers concurrently read, write, compare-and-set and delete a few keys,
+ * and each key must be linearizable.
+ *
+ * <p>Two workers use regular clients. One worker per node uses a client that is pinned to that
+ * node, and mostly reads. These clients record their own histories, including the version that a
+ * compare-and-set expects. Another worker per node reads through raw gRPC. A regular client would
+ * abandon an unresponsive node, but this worker's request is still pending when the node resumes.
  */
 public final class Registers implements Workload {
-  private static final int ORDINARY = 2;
-  private static final int AT_EACH = 2;
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final int REGULAR_WORKERS = 2;
+  private static final int WORKERS_PER_NODE = 2;
+  private static final Duration DIRECT_READ_TIMEOUT = Duration.ofSeconds(5);
   private static final int KEYS = 3;
-  private static final int OPERATIONS = 300;
+  private static final int OPERATIONS_PER_GENERATION = 300;
 
   private final AtomicInteger operations = new AtomicInteger();
 
@@ -53,29 +55,32 @@ public final class Registers implements Workload {
 
   @Override
   public int workers(int nodes) {
-    return ORDINARY + AT_EACH * nodes;
+    return REGULAR_WORKERS + WORKERS_PER_NODE * nodes;
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    if (number >= ORDINARY + stage.nodes().size()) {
-      return stubborn(stage, number);
+  public Worker worker(WorkloadContext context, int number) {
+    if (number >= REGULAR_WORKERS + context.nodes().size()) {
+      return directReader(context, number);
     }
-    var ordinary = number < ORDINARY;
-    var name = ordinary ? "any-" + number : "at-" + stage.node(number);
-    var client = ordinary ? stage.recorded(name) : stage.recorded(name, stage.node(number));
-    return new Client(stage, client, ordinary ? 40 : 80, number);
+    var regular = number < REGULAR_WORKERS;
+    var name = regular ? "any-" + number : "at-" + context.node(number);
+    var client =
+        regular
+            ? context.recordingClient(name)
+            : context.recordingClient(name, context.node(number));
+    return new Client(context, client, regular ? 40 : 80, number);
   }
 
-  private Worker stubborn(WorkloadContext stage, int number) {
-    var node = stage.node(number);
-    var recorder = stage.recorder("stubborn-" + node);
-    var random = stage.random(number);
+  private Worker directReader(WorkloadContext context, int number) {
+    var node = context.node(number);
+    var recorder = context.recorder("stubborn-" + node);
+    var random = context.random(number);
     return () -> {
-      var key = nextKey(stage, random).utf8();
+      var key = nextKey(context, random).utf8();
       var read = recorder.invoke(OperationKind.READ, key, null);
       try {
-        var seen = node.direct().get(key, Consistency.LINEARIZABLE, PATIENCE);
+        var seen = node.direct().get(key, Consistency.LINEARIZABLE, DIRECT_READ_TIMEOUT);
         read.ok(seen.value().orElse(null), Completion.NONE);
       } catch (StatusRuntimeException e) {
         read.fail();
@@ -85,38 +90,38 @@ public final class Registers implements Workload {
   }
 
   /**
-   * A few keys at a time, so that they are contended; new ones soon, so that what is unknown of the
-   * old does not burden the search.
+   * Returns one of a few current keys, to create contention. The set of keys changes regularly, so
+   * that indeterminate operations on old keys do not slow the linearizability search.
    */
-  private Bytes nextKey(WorkloadContext stage, SplittableRandom random) {
-    var generation = operations.getAndIncrement() / OPERATIONS;
-    return key(stage, generation * KEYS + random.nextInt(KEYS));
+  private Bytes nextKey(WorkloadContext context, SplittableRandom random) {
+    var generation = operations.getAndIncrement() / OPERATIONS_PER_GENERATION;
+    return key(context, generation * KEYS + random.nextInt(KEYS));
   }
 
-  private static Bytes key(WorkloadContext stage, int number) {
-    return Bytes.utf8(stage.key(Integer.toString(number)));
+  private static Bytes key(WorkloadContext context, int number) {
+    return Bytes.utf8(context.key(Integer.toString(number)));
   }
 
   private final class Client implements Worker {
-    private final WorkloadContext stage;
+    private final WorkloadContext context;
     private final Kv kv;
-    private final String values;
+    private final String valuePrefix;
     private final int readPercent;
     private final SplittableRandom random;
     private final Map<Bytes, Long> seen = new HashMap<>();
     private int written;
 
-    Client(WorkloadContext stage, QuorateClient client, int readPercent, int number) {
-      this.stage = stage;
+    Client(WorkloadContext context, QuorateClient client, int readPercent, int number) {
+      this.context = context;
       this.kv = client.kv();
       this.readPercent = readPercent;
-      this.values = number + "-";
-      this.random = stage.random(number);
+      this.valuePrefix = number + "-";
+      this.random = context.random(number);
     }
 
     @Override
     public void step() {
-      var key = nextKey(stage, random);
+      var key = nextKey(context, random);
       if (random.nextInt(100) < readPercent) {
         kv.get(key).kv().ifPresent(found -> seen.put(key, found.version()));
         return;
@@ -135,21 +140,21 @@ public final class Registers implements Workload {
       try {
         var options = PutOptions.defaults().ifVersion(seen.getOrDefault(key, 0L));
         seen.put(key, kv.put(key, value(), options).version());
-      } catch (PreconditionFailedException another) {
+      } catch (PreconditionFailedException e) {
         kv.get(key)
             .kv()
-            .ifPresentOrElse(now -> seen.put(key, now.version()), () -> seen.remove(key));
+            .ifPresentOrElse(current -> seen.put(key, current.version()), () -> seen.remove(key));
       }
     }
 
     private Bytes value() {
-      return Bytes.utf8(values + written++);
+      return Bytes.utf8(valuePrefix + written++);
     }
   }
 
   @Override
-  public void finish(WorkloadContext stage) {
-    var keys = (operations.get() / OPERATIONS + 1) * KEYS;
-    stage.readEverywhere(IntStream.range(0, keys).mapToObj(key -> key(stage, key)).toList());
+  public void finish(WorkloadContext context) {
+    var keys = (operations.get() / OPERATIONS_PER_GENERATION + 1) * KEYS;
+    context.readOnAllNodes(IntStream.range(0, keys).mapToObj(key -> key(context, key)).toList());
   }
 }

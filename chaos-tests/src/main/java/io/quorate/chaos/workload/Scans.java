@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Scans page by page of keys that come and go all the time: each shows one state. A scan whose node
- * is lost says so, and begins anew.
+ * Runs paginated scans over keys that are constantly created and deleted. All pages of a scan must
+ * come from one snapshot. A scan whose node fails must report an error, and is then restarted.
  */
 public final class Scans implements Workload {
   private static final int KEYS = 60;
-  private static final int PAGE = 7;
+  private static final int PAGE_SIZE = 7;
 
   @Override
   public String name() {
@@ -37,15 +37,15 @@ public final class Scans implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    return number == 0 ? writer(stage) : scanner(stage, number);
+  public Worker worker(WorkloadContext context, int number) {
+    return number == 0 ? writer(context) : scanner(context, number);
   }
 
-  private static Worker writer(WorkloadContext stage) {
-    var kv = stage.client().kv();
-    var random = stage.random(0);
+  private static Worker writer(WorkloadContext context) {
+    var kv = context.client().kv();
+    var random = context.random(0);
     return () -> {
-      var key = stage.key("%02d".formatted(random.nextInt(KEYS)));
+      var key = context.key("%02d".formatted(random.nextInt(KEYS)));
       if (random.nextInt(3) == 0) {
         kv.delete(key);
       } else {
@@ -54,10 +54,10 @@ public final class Scans implements Workload {
     };
   }
 
-  private static Worker scanner(WorkloadContext stage, int number) {
-    var kv = stage.client(stage.node(number)).kv();
-    var recorder = stage.recorder("scanner-" + number);
-    var options = ScanOptions.prefix(stage.key("")).withLimit(PAGE);
+  private static Worker scanner(WorkloadContext context, int number) {
+    var kv = context.client(context.node(number)).kv();
+    var recorder = context.recorder("scanner-" + number);
+    var options = ScanOptions.prefix(context.key("")).withLimit(PAGE_SIZE);
     return new Scanner(kv, recorder, options);
   }
 

@@ -14,14 +14,17 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users who go from node to node, each call through another one, and carry a token along: they see
- * what they wrote, and never go back behind what they saw.
+ * Checks read-your-writes and monotonic reads. Each worker sends every request to a random node and
+ * carries a consistency token from one request to the next.
  */
 public final class Sessions implements Workload {
   private static final int KEYS = 2;
 
-  /** With a node that is down, which every third call goes to. */
-  private static final Duration PATIENCE = Duration.ofMillis(700);
+  /**
+   * The request timeout. It is short because every third request goes to the failed node while one
+   * node is down.
+   */
+  private static final Duration TIMEOUT = Duration.ofMillis(700);
 
   @Override
   public String name() {
@@ -34,14 +37,16 @@ public final class Sessions implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
+  public Worker worker(WorkloadContext context, int number) {
     var nodes =
-        stage.nodes().stream().map(node -> stage.client(node).kv().withTimeout(PATIENCE)).toList();
-    return new User(stage, nodes, number);
+        context.nodes().stream()
+            .map(node -> context.client(node).kv().withTimeout(TIMEOUT))
+            .toList();
+    return new User(context, nodes, number);
   }
 
   private static final class User implements Worker {
-    private final WorkloadContext stage;
+    private final WorkloadContext context;
     private final List<Kv> nodes;
     private final Recorder recorder;
     private final SplittableRandom random;
@@ -49,18 +54,18 @@ public final class Sessions implements Workload {
     private @Nullable ConsistencyToken token;
     private int written;
 
-    User(WorkloadContext stage, List<Kv> nodes, int number) {
-      this.stage = stage;
+    User(WorkloadContext context, List<Kv> nodes, int number) {
+      this.context = context;
       this.nodes = nodes;
       this.number = number;
-      this.recorder = stage.recorder("user-" + number);
-      this.random = stage.random(number);
+      this.recorder = context.recorder("user-" + number);
+      this.random = context.random(number);
     }
 
     @Override
     public void step() {
       var kv = nodes.get(random.nextInt(nodes.size()));
-      var key = stage.key(Integer.toString(random.nextInt(KEYS)));
+      var key = context.key(Integer.toString(random.nextInt(KEYS)));
       if (random.nextInt(100) < 40) {
         write(kv, key);
       } else {
@@ -74,7 +79,7 @@ public final class Sessions implements Workload {
       try {
         var put = kv.put(key, value);
         write.ok(Recording.written(put));
-        saw(put.write().token());
+        advanceToken(put.write().token());
       } catch (QuorateException e) {
         Recording.failed(write, e);
         throw e;
@@ -82,23 +87,23 @@ public final class Sessions implements Workload {
     }
 
     private void read(Kv kv, String key) {
-      // A level that nothing but the token makes stronger than "whatever the node has".
+      // Use a level at which only the token prevents the node from returning stale local state.
       var session = kv.withConsistency(Consistency.SESSION);
-      var asking = token == null ? session : session.withToken(token);
+      var reader = token == null ? session : session.withToken(token);
       var read = recorder.invoke(OperationKind.READ, key, null);
       try {
-        var found = asking.get(key);
+        var found = reader.get(key);
         read.ok(
             found.valueString().orElse(null),
             Recording.read(found.kv(), found.header(), "session"));
-        saw(found.header().token());
+        advanceToken(found.header().token());
       } catch (QuorateException e) {
         read.fail();
         throw e;
       }
     }
 
-    private void saw(ConsistencyToken other) {
+    private void advanceToken(ConsistencyToken other) {
       token = token == null ? other : token.max(other);
     }
   }

@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A few keys that are written all the time, read from every node by reads that say how old they may
- * be, and by reads that take whatever there is: no claimed bound is ever broken. Recorded by the
- * clients themselves.
+ * Checks bounded staleness. One worker continuously writes a few keys, and the other workers read
+ * them from every node with bounded or eventual consistency. No read may be staler than its stated
+ * bound. The clients record their own histories.
  */
 public final class Staleness implements Workload {
   private static final int KEYS = 2;
-  private static final int LONGEST_MS = 1_500;
+  private static final int MAX_STALENESS_MS = 1_500;
 
   @Override
   public String name() {
@@ -31,28 +31,30 @@ public final class Staleness implements Workload {
   }
 
   @Override
-  public Worker worker(WorkloadContext stage, int number) {
-    return number == 0 ? writer(stage) : reader(stage, number);
+  public Worker worker(WorkloadContext context, int number) {
+    return number == 0 ? writer(context) : reader(context, number);
   }
 
-  private static Worker writer(WorkloadContext stage) {
-    var kv = stage.recorded("writer").kv();
-    var random = stage.random(0);
+  private static Worker writer(WorkloadContext context) {
+    var kv = context.recordingClient("writer").kv();
+    var random = context.random(0);
     return () ->
-        kv.put(stage.key(Integer.toString(random.nextInt(KEYS))), Long.toString(System.nanoTime()));
+        kv.put(
+            context.key(Integer.toString(random.nextInt(KEYS))), Long.toString(System.nanoTime()));
   }
 
-  private static Worker reader(WorkloadContext stage, int number) {
-    var node = stage.node(number);
-    var kv = stage.recorded("at-" + node, node).kv();
-    var random = stage.random(number);
+  private static Worker reader(WorkloadContext context, int number) {
+    var node = context.node(number);
+    var kv = context.recordingClient("at-" + node, node).kv();
+    var random = context.random(number);
     return () -> {
       var level =
           random.nextInt(4) == 0
               ? Consistency.EVENTUAL
-              : Consistency.bounded(Duration.ofMillis(1 + random.nextInt(LONGEST_MS)));
-      // Refused rather than broken: then it has failed, as it should.
-      kv.withConsistency(level).get(stage.key(Integer.toString(random.nextInt(KEYS))));
+              : Consistency.bounded(Duration.ofMillis(1 + random.nextInt(MAX_STALENESS_MS)));
+      // A node that cannot meet the bound rejects the read, which is correctly recorded as a
+      // failure.
+      kv.withConsistency(level).get(context.key(Integer.toString(random.nextInt(KEYS))));
     };
   }
 }

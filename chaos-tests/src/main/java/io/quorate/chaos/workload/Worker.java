@@ -1,16 +1,16 @@
 package io.quorate.chaos.workload;
 
-/** One of the threads of a {@link Workload}. */
+/** A single-threaded client process of a {@link Workload}. */
 @FunctionalInterface
 public interface Worker {
   /**
-   * Does one operation, and records it.
+   * Performs one operation and records it in the history.
    *
-   * @throws io.quorate.client.QuorateException when it failed or its outcome is unknown, which is
-   *     recorded too
-   * @throws io.grpc.StatusRuntimeException the same, of a call without a client
-   * @throws NothingDoneException when it was answered and came to nothing, so that it does not
-   *     count as done
+   * @throws io.quorate.client.QuorateException if the operation failed or its outcome is unknown;
+   *     the outcome is recorded first
+   * @throws io.grpc.StatusRuntimeException in the same cases, for a raw gRPC call
+   * @throws NoEffectException if the operation completed without effect and does not count as
+   *     progress
    */
   void step();
 }

@@ -3,32 +3,41 @@ package io.quorate.chaos.workload;
 import io.quorate.checker.Checker;
 import java.util.List;
 
-/** One kind of use of the store, and the promise that it puts to the test. For one run. */
+/**
+ * A pattern of client operations, together with the checkers for the guarantee that it tests. An
+ * instance is used for one run only.
+ */
 public interface Workload {
   String name();
 
-  /** What judges the recorded history. Each must have something to look at. */
+  /**
+   * Returns the checkers for the recorded history. The history must contain operations for each of
+   * them.
+   */
   List<Checker> checkers();
 
-  /** How many workers run at the same time, on a cluster of so many nodes. */
+  /** Returns the number of concurrent workers for a cluster of the given size. */
   default int workers(int nodes) {
     return 3;
   }
 
   /**
-   * Steps that must succeed where {@code usual} of other workloads have to: fewer where one takes
-   * long.
+   * Returns the number of steps that must succeed in a progress window, given the scenario's
+   * default. A workload with slow steps returns a smaller number.
    */
-  default int enough(int usual) {
-    return usual;
+  default int minOperations(int defaultCount) {
+    return defaultCount;
   }
 
-  /** Done once, while all is well, before any worker starts. */
-  default void prepare(WorkloadContext stage) {}
+  /** Sets up the initial data. Called once on a healthy cluster before any worker starts. */
+  default void prepare(WorkloadContext context) {}
 
-  /** Worker {@code number}, counted from 0. */
-  Worker worker(WorkloadContext stage, int number);
+  /** Creates the worker with the given 0-based number. */
+  Worker worker(WorkloadContext context, int number);
 
-  /** Done once when all is well again and the workers have ended: reads in which a loss shows. */
-  default void finish(WorkloadContext stage) {}
+  /**
+   * Performs the final reads, which reveal lost writes. Called once after all faults are healed and
+   * the workers have stopped.
+   */
+  default void finish(WorkloadContext context) {}
 }

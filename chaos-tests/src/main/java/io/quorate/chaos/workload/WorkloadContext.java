@@ -22,34 +22,37 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * What one workload has in one run: the cluster, keys of its own, a folder for its history, clients
- * that are closed with it. Thread-safe.
+ * The resources of one workload in one run: the cluster, a private key prefix, a history directory,
+ * and clients that are closed with this context. Thread-safe.
  */
 public final class WorkloadContext implements AutoCloseable {
-  /** Short: a call to a node that is cut off shall not hold its worker up for long. */
+  /**
+   * The client timeout. It is short so that a request to a partitioned node does not block its
+   * worker for long.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  private static final int READ_AT_ONCE = 30;
+  private static final int READ_BATCH_SIZE = 30;
 
   private final Cluster cluster;
   private final String name;
-  private final Path folder;
+  private final Path directory;
   private final long seed;
 
   @GuardedBy("this")
   private final List<Path> files = new ArrayList<>();
 
   @GuardedBy("this")
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
-  /** For the workload {@code name}; creates {@code folder}. */
-  public WorkloadContext(Cluster cluster, String name, Path folder, long seed) {
+  /** Creates the context of the workload {@code name}, and its history directory. */
+  public WorkloadContext(Cluster cluster, String name, Path directory, long seed) {
     this.cluster = cluster;
     this.name = name;
-    this.folder = folder;
+    this.directory = directory;
     this.seed = seed;
     try {
-      Files.createDirectories(folder);
+      Files.createDirectories(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -59,103 +62,116 @@ public final class WorkloadContext implements AutoCloseable {
     return cluster.nodes();
   }
 
-  /** Node {@code number}, counted on beyond the last. */
+  /** Returns the node at the given 0-based index, modulo the cluster size. */
   public ClusterNode node(int number) {
     return nodes().get(Math.floorMod(number, nodes().size()));
   }
 
-  /** A key that no other workload has. */
-  public String key(String end) {
-    return name + "/" + end;
+  /** Returns a key under this workload's private prefix. */
+  public String key(String suffix) {
+    return name + "/" + suffix;
   }
 
-  /** The same for the same seed. */
+  /** Returns a random generator for a worker. Its sequence is determined by the seed. */
   public SplittableRandom random(int worker) {
     return new SplittableRandom(seed * 1_000_003 + name.hashCode() * 31L + worker);
   }
 
-  /** An ordinary client, whose operations are recorded by whoever uses it. */
+  /** Returns a new regular client. The caller is responsible for recording its operations. */
   public QuorateClient client() {
-    return kept(builder().build());
+    return register(builder().build());
   }
 
-  /** A client that calls {@code only} and no other node. */
-  public QuorateClient client(ClusterNode only) {
-    return kept(builder(only).build());
+  /** Returns a new client that sends all requests to the given node. */
+  public QuorateClient client(ClusterNode node) {
+    return register(builder(node).build());
   }
 
-  /** An ordinary client that records what it does with keys, under the session {@code name}. */
-  public QuorateClient recorded(String name) {
-    return kept(builder().clientName(name).recordHistory(file(name)).build());
+  /**
+   * Returns a new regular client that records its key-value operations under the session {@code
+   * name}.
+   */
+  public QuorateClient recordingClient(String name) {
+    return register(builder().clientName(name).recordHistory(file(name)).build());
   }
 
-  public QuorateClient recorded(String name, ClusterNode only) {
-    return kept(builder(only).clientName(name).recordHistory(file(name)).build());
+  public QuorateClient recordingClient(String name, ClusterNode node) {
+    return register(builder(node).clientName(name).recordHistory(file(name)).build());
   }
 
   private QuorateClientBuilder builder() {
     return cluster.clientBuilder().timeout(TIMEOUT).writeConcern(WriteConcern.COMMITTED);
   }
 
-  private static QuorateClientBuilder builder(ClusterNode only) {
+  private static QuorateClientBuilder builder(ClusterNode node) {
     return QuorateClient.builder()
-        .endpoints(only.address())
+        .endpoints(node.address())
         .discover(false)
         .timeout(TIMEOUT)
         .writeConcern(WriteConcern.COMMITTED);
   }
 
-  /** A part of the history, of the session {@code name}; {@code name} is used once. */
+  /**
+   * Opens a history file for the session {@code name}, which must be unique within the workload.
+   */
   public Recorder recorder(String name) {
     try {
-      return kept(Recorder.open(file(name), name, RecorderOptions.DEFAULTS));
+      return register(Recorder.open(file(name), name, RecorderOptions.DEFAULTS));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Repeats a call until it succeeds, for a minute: for times when all should be well. */
-  public <T> T insist(String what, Supplier<T> call) {
-    return Await.value(what, Cluster.SOON, () -> Optional.of(call.get()), cluster::describe);
+  /**
+   * Retries a call for up to a minute until it succeeds. Intended for phases in which no fault is
+   * active.
+   */
+  public <T> T retry(String description, Supplier<T> call) {
+    return Await.value(
+        description, Cluster.TIMEOUT, () -> Optional.of(call.get()), cluster::describe);
   }
 
-  /** Last reads of {@code keys} from every node, recorded: a loss shows in them. */
-  void readEverywhere(List<Bytes> keys) {
+  /** Performs and records final reads of {@code keys} on every node, to reveal lost writes. */
+  void readOnAllNodes(List<Bytes> keys) {
     for (var node : nodes()) {
-      var kv = recorded("final-" + node, node).kv();
-      for (var first = 0; first < keys.size(); first += READ_AT_ONCE) {
-        var some = keys.subList(first, Math.min(keys.size(), first + READ_AT_ONCE));
-        insist("final reads at " + node, () -> kv.multiGet(some));
+      var kv = recordingClient("final-" + node, node).kv();
+      for (var first = 0; first < keys.size(); first += READ_BATCH_SIZE) {
+        var batch = keys.subList(first, Math.min(keys.size(), first + READ_BATCH_SIZE));
+        retry("the final reads on " + node + " succeed", () -> kv.multiGet(batch));
       }
     }
   }
 
   private synchronized Path file(String part) {
-    var file = folder.resolve(part + ".jsonl");
+    var file = directory.resolve(part + ".jsonl");
     files.add(file);
     return file;
   }
 
-  private synchronized <T extends AutoCloseable> T kept(T resource) {
-    open.add(resource);
+  private synchronized <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
-  /** The history so far: whole once this is closed. */
+  /**
+   * Returns the history files created so far. They are complete only after this context is closed.
+   */
   public synchronized List<Path> files() {
     return List.copyOf(files);
   }
 
-  /** Ends clients and recorders. */
+  /** Closes all clients and recorders. */
   @Override
   public synchronized void close() {
-    for (var resource : open.reversed()) {
+    for (var resource : resources.reversed()) {
       try {
         resource.close();
       } catch (Exception e) {
-        throw new IllegalStateException("part of the history of " + name + " is lost", e);
+        throw new IllegalStateException(
+            "failed to close a client or recorder; the history of " + name + " may be incomplete",
+            e);
       }
     }
-    open.clear();
+    resources.clear();
   }
 }

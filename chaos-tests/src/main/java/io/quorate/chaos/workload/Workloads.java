@@ -3,7 +3,10 @@ package io.quorate.chaos.workload;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** All kinds of use; each run takes new ones. */
+/**
+ * The registry of all workloads. Each call returns new instances, because a workload is used for
+ * one run only.
+ */
 public final class Workloads {
   private static final List<Supplier<Workload>> ALL =
       List.of(
@@ -28,6 +31,9 @@ public final class Workloads {
     return all().stream()
         .filter(workload -> workload.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("no workload " + name + " in " + all()));
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "unknown workload " + name + "; expected one of " + all()));
   }
 }

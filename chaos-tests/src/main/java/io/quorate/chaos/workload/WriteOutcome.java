@@ -13,12 +13,13 @@ import io.quorate.history.Version;
 import java.util.Optional;
 
 /**
- * What became of a write on one key, as its caller was told or as {@code resolve} says.
+ * The outcome of a write to one key, as reported to its caller or by {@code resolve}.
  *
- * @param result what it did, when APPLIED
- * @param found version of the key that a refused write met, 0 = the key was absent
+ * @param result the result of the write, present if it was applied
+ * @param actualVersion the key's version when a precondition failed; 0 means that the key was
+ *     absent
  */
-record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> found) {
+record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> actualVersion) {
 
   static WriteOutcome of(OpResult result) {
     return new WriteOutcome(Outcome.APPLIED, Optional.of(result), Optional.empty());
@@ -28,38 +29,43 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
     return new WriteOutcome(
         failure.outcome(),
         failure instanceof ConcernNotMetException unmet ? unmet.result() : Optional.empty(),
-        found(failure));
+        actualVersion(failure));
   }
 
   static WriteOutcome of(OperationOutcome resolution) {
     return new WriteOutcome(
         resolution.outcome(),
         resolution.result(),
-        resolution.rejection().flatMap(WriteOutcome::found));
+        resolution.rejection().flatMap(WriteOutcome::actualVersion));
   }
 
-  private static Optional<Long> found(QuorateException failure) {
+  private static Optional<Long> actualVersion(QuorateException failure) {
     return failure instanceof PreconditionFailedException refused
         ? Optional.of(refused.currentVersion())
         : Optional.empty();
   }
 
-  /** Whether {@code resolved} cannot be true when a caller was rightly told this. */
+  /**
+   * Returns whether {@code resolved} is inconsistent with this outcome, which the caller received.
+   */
   boolean contradicts(WriteOutcome resolved) {
     return switch (outcome) {
       case UNKNOWN -> false;
       case APPLIED -> !equals(resolved);
       case NOT_APPLIED ->
           resolved.outcome != Outcome.NOT_APPLIED
-              || (found.isPresent() && !found.equals(resolved.found));
+              || (actualVersion.isPresent() && !actualVersion.equals(resolved.actualVersion));
     };
   }
 
-  /** Completes the write, or the branch of a transaction that writes. */
+  /**
+   * Records this outcome as the completion of a write, or of the writing branch of a transaction.
+   */
   void complete(RecordedOperation write) {
     switch (outcome) {
       case APPLIED -> result.ifPresentOrElse(done -> complete(write, done), write::info);
-      case NOT_APPLIED -> write.fail(found.map(WriteOutcome::refused).orElse(Completion.NONE));
+      case NOT_APPLIED ->
+          write.fail(actualVersion.map(WriteOutcome::rejectedCompletion).orElse(Completion.NONE));
       case UNKNOWN -> write.info();
     }
   }
@@ -69,8 +75,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
       case OpResult.Transaction done when done.succeeded() ->
           complete(write, done.results().getFirst());
       case OpResult.Transaction done -> {
-        var met = ((OpResult.Get) done.results().getFirst()).kv();
-        write.fail(refused(met.map(KeyValue::version).orElse(0L)));
+        var current = ((OpResult.Get) done.results().getFirst()).kv();
+        write.fail(rejectedCompletion(current.map(KeyValue::version).orElse(0L)));
       }
       case OpResult.Put put ->
           write.ok(
@@ -80,7 +86,7 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> f
     }
   }
 
-  private static Completion refused(long found) {
-    return Completion.rejected(new Version(0, found));
+  private static Completion rejectedCompletion(long actualVersion) {
+    return Completion.rejected(new Version(0, actualVersion));
   }
 }

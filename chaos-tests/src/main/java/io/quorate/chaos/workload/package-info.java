@@ -1,14 +1,16 @@
 /**
- * What clients do while things go wrong, recorded so that a checker can judge it.
+ * Client workloads that run during faults and record a history for the checkers.
  *
- * <p>A {@link io.quorate.chaos.workload.Workload} has some workers, each on a thread of its own
- * that does one operation after the other, and names the checkers of its promise. Its {@link
- * io.quorate.chaos.workload.WorkloadContext} gives it clients, recorders, keys of its own and
- * seeds. Clients are of two kinds: ordinary ones, which go where they are answered, and ones that
- * know a single node, so that every node is read from, also the one that is cut off or has just
- * woken up.
+ * <p>A {@link io.quorate.chaos.workload.Workload} creates several workers, each of which performs
+ * one operation at a time on its own thread, and names the checkers for its guarantee. Its {@link
+ * io.quorate.chaos.workload.WorkloadContext} provides clients, recorders, a key prefix and random
+ * generators.
  *
- * <p>What is recorded is one history: all clients are in one JVM and share its clock.
+ * <p>There are two kinds of clients. Regular clients route requests to any available node. Pinned
+ * clients use a single node, which ensures that every node is read, including one that is
+ * partitioned or has just resumed.
+ *
+ * <p>All clients run in one JVM and share its clock, so their records form a single history.
  */
 @NullMarked
 package io.quorate.chaos.workload;

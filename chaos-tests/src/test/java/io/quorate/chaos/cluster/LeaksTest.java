@@ -58,7 +58,7 @@ class LeaksTest {
         .replaceFirst("(?m)^(jvm_threads_live_threads\\{.*}) .*$", "$1 " + count + ".0");
   }
 
-  private static void assertFound(String expectedLeak, Await.Question<String> metrics) {
+  private static void assertFound(String expectedLeak, Await.Probe<String> metrics) {
     var failure =
         assertThrows(AssertionError.class, () -> Leaks.awaitNone("n1", metrics, SHORT_TIMEOUT));
     var message = String.valueOf(failure.getMessage());

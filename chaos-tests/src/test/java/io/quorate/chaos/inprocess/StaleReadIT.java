@@ -46,8 +46,8 @@ class StaleReadIT {
     Report.line(
         "%d trials: violations in Ratis' linearizable reads: %s; in read index reads: %s",
         TRIALS,
-        ratis.violations().stream().map(Violation::why).toList(),
-        ours.violations().stream().map(Violation::why).toList());
+        ratis.violations().stream().map(Violation::explanation).toList(),
+        ours.violations().stream().map(Violation::explanation).toList());
     assertEquals(
         1,
         ratis.violations().size(),
@@ -56,7 +56,7 @@ class StaleReadIT {
     // was acknowledged.
     var shown = ratis.violations().getFirst().operations();
     assertTrue(shown.getFirst().precedes(shown.getLast()), ratis::toString);
-    assertTrue(ours.holds(), ours::toString);
+    assertTrue(ours.isValid(), ours::toString);
   }
 
   private static void trial(InJvmGroup group, RecordedRegister register, int number)

@@ -11,26 +11,27 @@ class FaultImpactTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void minorityFaultCannotBeCombinedWithAnotherOutage(int nodes) {
-    assertTrue(FaultImpact.MINORITY.leavesMajority(nodes));
-    assertTrue(FaultImpact.MINORITY.plus(FaultImpact.NONE).leavesMajority(nodes));
-    assertFalse(FaultImpact.MINORITY.plus(FaultImpact.ONE).leavesMajority(nodes));
-    assertFalse(FaultImpact.ONE.plus(FaultImpact.MINORITY).leavesMajority(nodes));
-    assertFalse(FaultImpact.MINORITY.plus(FaultImpact.MINORITY).leavesMajority(nodes));
+    assertTrue(FaultImpact.MINORITY.preservesMajority(nodes));
+    assertTrue(FaultImpact.MINORITY.plus(FaultImpact.NONE).preservesMajority(nodes));
+    assertFalse(FaultImpact.MINORITY.plus(FaultImpact.ONE).preservesMajority(nodes));
+    assertFalse(FaultImpact.ONE.plus(FaultImpact.MINORITY).preservesMajority(nodes));
+    assertFalse(FaultImpact.MINORITY.plus(FaultImpact.MINORITY).preservesMajority(nodes));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void outagesAreAllowedWhileAMajorityRemains(int nodes) {
-    assertTrue(FaultImpact.ONE.leavesMajority(nodes));
-    assertEquals(nodes == 5, FaultImpact.ONE.plus(FaultImpact.ONE).leavesMajority(nodes));
-    assertFalse(FaultImpact.ALL.leavesMajority(nodes));
+    assertTrue(FaultImpact.ONE.preservesMajority(nodes));
+    assertEquals(nodes == 5, FaultImpact.ONE.plus(FaultImpact.ONE).preservesMajority(nodes));
+    assertFalse(FaultImpact.ALL.preservesMajority(nodes));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void onlyAMinorityMayLoseItsData(int nodes) {
-    assertTrue(FaultImpact.DATA_OF_ONE.leavesData(nodes));
+    assertTrue(FaultImpact.ONE_WITH_DATA_LOSS.preservesData(nodes));
     assertEquals(
-        nodes == 5, FaultImpact.DATA_OF_ONE.plus(FaultImpact.DATA_OF_ONE).leavesData(nodes));
+        nodes == 5,
+        FaultImpact.ONE_WITH_DATA_LOSS.plus(FaultImpact.ONE_WITH_DATA_LOSS).preservesData(nodes));
   }
 }

@@ -5,11 +5,12 @@ import io.quorate.history.Version;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The optional fields of an operation: those of a {@link Completion}, and two of the invocation.
+ * The optional fields of an operation: those of a {@link Completion}, plus two from the invocation.
  *
- * @param expected what the key's version had to be for the write to take effect, whose own version
- *     then is the next one; a part that is 0 is not asked for; null = unconditional
- * @param session whose guarantees hold for it; null = its process is the session
+ * @param expected the version that the key must have for the write to take effect, or null for an
+ *     unconditional write; a component of 0 matches anything, and a successful write creates the
+ *     next version
+ * @param session the session that the operation belongs to, or null if its process is the session
  */
 public record Details(
     @Nullable Version version,

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One line of a history, checked by itself: every field is there and of its type. */
+/**
+ * One parsed line of a history. Parsing validates that the required fields are present and have the
+ * correct types.
+ */
 record Event(
     long line,
     long process,
@@ -20,17 +23,17 @@ record Event(
     long time,
     Details details) {
 
-  /** What is wrong with a line, without its number. */
-  static final class Malformed extends Exception {
+  /** Signals an invalid line. The message does not include the line number. */
+  static final class MalformedLineException extends Exception {
     private static final long serialVersionUID = 1;
 
-    Malformed(String message) {
+    MalformedLineException(String message) {
       super(message);
     }
   }
 
   private static final List<String> TYPES = List.of("invoke", "ok", "fail", "info");
-  private static final List<String> OF_ONE_KEY =
+  private static final List<String> SINGLE_KEY_OPERATIONS =
       List.of(
           OperationKind.READ,
           OperationKind.WRITE,
@@ -40,76 +43,80 @@ record Event(
           OperationKind.ACQUIRE,
           OperationKind.RELEASE);
 
-  static Event parse(String text, long line) throws Malformed {
+  static Event parse(String text, long line) throws MalformedLineException {
     Object parsed;
     try {
       parsed = Json.parse(text);
-    } catch (JsonProcessingException wrong) {
-      throw new Malformed(
-          "not JSON, column " + wrong.getLocation().getColumnNr() + ": " + Json.reason(wrong));
+    } catch (JsonProcessingException e) {
+      throw new MalformedLineException(
+          "not JSON, column " + e.getLocation().getColumnNr() + ": " + Json.reason(e));
     }
     if (!(parsed instanceof Map<?, ?> fields)) {
-      throw new Malformed("expected a JSON object, found " + shortly(parsed));
+      throw new MalformedLineException("expected a JSON object, found " + abbreviate(parsed));
     }
     var type = text(fields, "type");
     if (!TYPES.contains(type)) {
-      throw new Malformed("\"type\" is invoke, ok, fail or info; found " + shortly(type));
+      throw new MalformedLineException(
+          "\"type\" must be invoke, ok, fail or info; found " + abbreviate(type));
     }
     var f = text(fields, "f");
     var key = fields.get("key");
     if (key != null && !(key instanceof String)) {
-      throw new Malformed("\"key\" is a string or null; found " + shortly(key));
+      throw new MalformedLineException(
+          "\"key\" must be a string or null; found " + abbreviate(key));
     }
-    if (key == null && OF_ONE_KEY.contains(f)) {
-      throw new Malformed("a " + f + " needs a \"key\"");
+    if (key == null && SINGLE_KEY_OPERATIONS.contains(f)) {
+      throw new MalformedLineException("a " + f + " needs a \"key\"");
     }
     var event =
         new Event(
             line,
-            whole(fields, "process"),
+            requiredLong(fields, "process"),
             type.intern(),
             f.intern(),
             (String) key,
             fields.containsKey("value"),
             fields.get("value"),
-            whole(fields, "time"),
+            requiredLong(fields, "time"),
             details(fields));
     event.checkValue();
     return event;
   }
 
-  private void checkValue() throws Malformed {
+  private void checkValue() throws MalformedLineException {
     var invoked = type.equals("invoke");
     if (f.equals(OperationKind.CAS) && (invoked || value != null)) {
-      require(value instanceof List<?> pair && pair.size() == 2, "a cas has the value [from,to]");
+      require(
+          value instanceof List<?> pair && pair.size() == 2,
+          "the value of a cas must be [from,to]");
     } else if (f.equals(OperationKind.DELETE_RANGE) && (invoked || value != null)) {
       require(
           value instanceof List<?> pair
               && pair.size() == 2
               && pair.stream().allMatch(String.class::isInstance),
-          "a delete_range has the value [start,end]");
+          "the value of a delete_range must be [start,end]");
     } else if (f.equals(OperationKind.WRITE) && invoked) {
       require(hasValue, "a write needs a \"value\"");
     } else if (f.equals(OperationKind.READ) && type.equals("ok")) {
-      require(hasValue, "a read that is ok needs the \"value\" that was read");
+      require(hasValue, "a successful read needs the \"value\" that was read");
     } else if (f.equals(OperationKind.ADD) && invoked) {
-      require(value instanceof Long, "an add has a whole number as its value");
+      require(value instanceof Long, "the value of an add must be an integer");
     } else if (f.equals(OperationKind.BALANCES) && type.equals("ok")) {
       require(
           value instanceof Map<?, ?> map && map.values().stream().allMatch(Long.class::isInstance),
-          "balances are an object of whole numbers");
+          "balances must be an object with integer values");
     } else if (f.equals(OperationKind.SCAN) && type.equals("ok")) {
       require(
           value instanceof List<?> keys && keys.stream().allMatch(String.class::isInstance),
-          "a scan's page is a list of keys");
+          "a scan page must be a list of keys");
     } else if (f.equals(OperationKind.FEED) && type.equals("ok")) {
       require(
           value instanceof List<?> list && list.stream().allMatch(Event::isPosition),
-          "a feed's batch is a list of [index,position]");
+          "a feed batch must be a list of [index,position]");
     } else if (f.equals(OperationKind.TXN) && (invoked || value != null)) {
       require(
           value instanceof List<?> list && list.stream().allMatch(Event::isMicroOperation),
-          "a txn is a list of [\"append\",key,value] and [\"r\",key,list or null]");
+          "a txn must be a list of [\"append\",key,value] and [\"r\",key,list or null]");
     }
   }
 
@@ -129,24 +136,25 @@ record Event(
         : "r".equals(micro.get(0)) && (value == null || value instanceof List<?>);
   }
 
-  private static Details details(Map<?, ?> fields) throws Malformed {
+  private static Details details(Map<?, ?> fields) throws MalformedLineException {
     var details =
         new Details(
             version(fields, "version"),
             expected(fields),
-            oneOfFew(fields, "node"),
-            oneOfFew(fields, "session"),
-            oneOfFew(fields, "consistency"),
-            optionalWhole(fields, "staleness_ms"),
-            optionalWhole(fields, "fence"),
-            optionalWhole(fields, "until"),
-            optionalWhole(fields, "index"),
+            internedText(fields, "node"),
+            internedText(fields, "session"),
+            internedText(fields, "consistency"),
+            optionalLong(fields, "staleness_ms"),
+            optionalLong(fields, "fence"),
+            optionalLong(fields, "until"),
+            optionalLong(fields, "index"),
             optionalText(fields, "scan"),
-            optionalWhole(fields, "attempts"));
+            optionalLong(fields, "attempts"));
     return details.equals(Details.NONE) ? Details.NONE : details;
   }
 
-  private static @Nullable Version version(Map<?, ?> fields, String name) throws Malformed {
+  private static @Nullable Version version(Map<?, ?> fields, String name)
+      throws MalformedLineException {
     var found = fields.get(name);
     if (found == null) {
       return null;
@@ -160,67 +168,73 @@ record Event(
         && pair.get(1) instanceof Long number) {
       return new Version(generation, number);
     }
-    throw new Malformed(
-        "\"" + name + "\" is a whole number or [generation,number]; found " + shortly(found));
+    throw new MalformedLineException(
+        "\"" + name + "\" must be an integer or [generation,number]; found " + abbreviate(found));
   }
 
-  private static @Nullable Version expected(Map<?, ?> fields) throws Malformed {
+  private static @Nullable Version expected(Map<?, ?> fields) throws MalformedLineException {
     var expected = version(fields, "expected");
     if (expected != null
         && (expected.generation() < 0
             || expected.number() < 0
             || expected.generation() + expected.number() == 0)) {
-      throw new Malformed(
-          "\"expected\" is a version from 1 (a cas from null expects absence); found " + expected);
+      throw new MalformedLineException(
+          "\"expected\" must be at least 1 (use a cas from null to expect an absent key); found "
+              + expected);
     }
     return expected;
   }
 
-  private static String text(Map<?, ?> fields, String name) throws Malformed {
+  private static String text(Map<?, ?> fields, String name) throws MalformedLineException {
     var found = optionalText(fields, name);
     if (found == null) {
-      throw new Malformed("the field \"" + name + "\" is missing");
+      throw new MalformedLineException("the field \"" + name + "\" is missing");
     }
     return found;
   }
 
-  private static long whole(Map<?, ?> fields, String name) throws Malformed {
-    var found = optionalWhole(fields, name);
+  private static long requiredLong(Map<?, ?> fields, String name) throws MalformedLineException {
+    var found = optionalLong(fields, name);
     if (found == null) {
-      throw new Malformed("the field \"" + name + "\" is missing");
+      throw new MalformedLineException("the field \"" + name + "\" is missing");
     }
     return found;
   }
 
-  private static @Nullable String optionalText(Map<?, ?> fields, String name) throws Malformed {
+  private static @Nullable String optionalText(Map<?, ?> fields, String name)
+      throws MalformedLineException {
     var found = fields.get(name);
     if (found == null || found instanceof String) {
       return (String) found;
     }
-    throw new Malformed("\"" + name + "\" is a string; found " + shortly(found));
+    throw new MalformedLineException(
+        "\"" + name + "\" must be a string; found " + abbreviate(found));
   }
 
-  /** The same, kept once however often it comes. */
-  private static @Nullable String oneOfFew(Map<?, ?> fields, String name) throws Malformed {
+  /** Returns an optional string field, interned because the field has few distinct values. */
+  private static @Nullable String internedText(Map<?, ?> fields, String name)
+      throws MalformedLineException {
     var found = optionalText(fields, name);
     return found == null ? null : found.intern();
   }
 
-  private static @Nullable Long optionalWhole(Map<?, ?> fields, String name) throws Malformed {
+  private static @Nullable Long optionalLong(Map<?, ?> fields, String name)
+      throws MalformedLineException {
     var found = fields.get(name);
     if (found == null || found instanceof Long) {
       return (Long) found;
     }
-    throw new Malformed("\"" + name + "\" is a whole number; found " + shortly(found));
+    throw new MalformedLineException(
+        "\"" + name + "\" must be an integer; found " + abbreviate(found));
   }
 
-  private static void require(boolean holds, String message) throws Malformed {
-    if (!holds) {
-      throw new Malformed(message);
+  private static void require(boolean condition, String message) throws MalformedLineException {
+    if (!condition) {
+      throw new MalformedLineException(message);
     }
   }
 
-  private static String shortly(@Nullable Object value) {
+  private static String abbreviate(@Nullable Object value) {
     var text = Json.text(value);
     return text.length() > 60 ? text.substring(0, 57) + "..." : text;
   }

@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of one or several recorded files whose times come from one clock, as checkers take
- * them: grouped by key, range deletes spread over the keys that they may have met, and without the
- * keys of which something was dropped.
+ * The operations from one or more history files that share a clock, prepared for the checkers.
+ * Operations are grouped by key, and each range delete is expanded into a delete of every key in
+ * its range. Keys with dropped operations are excluded from the grouping.
  */
 public final class History {
   private final List<Operation> operations;
@@ -41,7 +41,7 @@ public final class History {
     return new History(operations);
   }
 
-  /** All of them, in no particular order. */
+  /** Returns all operations, in no particular order. */
   public List<Operation> operations() {
     return operations;
   }
@@ -50,17 +50,22 @@ public final class History {
     return operations.stream().filter(operation -> operation.f().equals(f)).toList();
   }
 
-  /** By key, what happened to it; only keys that are wholly recorded. */
+  /**
+   * Returns the operations grouped by key. Includes only keys whose operations were all recorded.
+   */
   public Map<String, List<Operation>> byKey() {
     return byKey;
   }
 
-  /** Keys of which the recorder dropped operations: nothing can be said of them. */
+  /** Returns the keys for which the recorder dropped operations. These keys cannot be checked. */
   public Set<String> droppedKeys() {
     return Collections.unmodifiableSet(droppedKeys);
   }
 
-  /** Whether the recorder dropped more than it could name: nothing can be said of any key. */
+  /**
+   * Returns whether the recorder dropped operations on too many keys to list them, in which case no
+   * key can be checked.
+   */
   public boolean allDropped() {
     return allDropped;
   }
@@ -86,11 +91,11 @@ public final class History {
       groups.clear();
     }
     groups.keySet().removeAll(droppedKeys);
-    ranges.forEach(range -> spread(range, groups));
+    ranges.forEach(range -> expandRangeDelete(range, groups));
     return Collections.unmodifiableMap(groups);
   }
 
-  private static void spread(Operation range, Map<String, List<Operation>> groups) {
+  private static void expandRangeDelete(Operation range, Map<String, List<Operation>> groups) {
     if (!(range.argument() instanceof List<?> bounds)
         || !(bounds.get(0) instanceof String start)
         || !(bounds.get(1) instanceof String end)) {

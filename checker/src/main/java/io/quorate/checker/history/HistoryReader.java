@@ -12,18 +12,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads recorded histories line by line and pairs each invocation with its completion. It holds the
- * last line of each process, and one copy of each value.
+ * Reads a recorded history line by line and pairs each invocation with its completion. Keeps only
+ * the last line of each process and one copy of each value in memory.
  */
 public final class HistoryReader {
-  /** Values and keys come often; beyond so many different ones they are no longer shared. */
-  private static final int MAX_SHARED = 1_000_000;
+  /** The maximum number of distinct keys and values to deduplicate. */
+  private static final int MAX_INTERNED = 1_000_000;
 
   private final String source;
   private final Consumer<Operation> operations;
-  private final Map<Long, Event> open = new HashMap<>();
+  private final Map<Long, Event> pending = new HashMap<>();
   private final Map<Long, Event> latest = new HashMap<>();
-  private final Map<Object, Object> shared = new HashMap<>();
+  private final Map<Object, Object> interned = new HashMap<>();
 
   private HistoryReader(String source, Consumer<Operation> operations) {
     this.source = source;
@@ -31,10 +31,10 @@ public final class HistoryReader {
   }
 
   /**
-   * Hands over the operations of a file, in the order in which they returned, at last those that
-   * never did, which are INFO.
+   * Passes the operations in a file to a consumer in completion order. Operations that never
+   * completed come last, with outcome {@code INFO}.
    *
-   * @throws MalformedHistoryException when a line is wrong
+   * @throws MalformedHistoryException if a line is invalid
    */
   public static void read(Path file, Consumer<Operation> operations) throws IOException {
     try (var in = Files.newInputStream(file)) {
@@ -42,7 +42,10 @@ public final class HistoryReader {
     }
   }
 
-  /** The same of a stream, which stays open; {@code source} names it in messages. */
+  /**
+   * Reads operations from a stream, like {@link #read(Path, Consumer)}. Does not close the stream.
+   * {@code source} identifies the stream in error messages.
+   */
   public static void read(InputStream in, String source, Consumer<Operation> operations)
       throws IOException {
     new HistoryReader(source, operations).run(new Lines(in, source));
@@ -55,44 +58,44 @@ public final class HistoryReader {
       }
       try {
         accept(Event.parse(text, lines.number()));
-      } catch (Event.Malformed wrong) {
+      } catch (Event.MalformedLineException e) {
         var hint =
-            lines.ended()
+            lines.isTerminated()
                 ? ""
-                : "; it is the last and has no line end: if the program was killed, remove it";
-        throw new MalformedHistoryException(source, lines.number(), wrong.getMessage() + hint);
+                : "; the last line is unterminated: if the program was killed, remove it";
+        throw new MalformedHistoryException(source, lines.number(), e.getMessage() + hint);
       }
     }
-    open.values().stream()
+    pending.values().stream()
         .sorted(Comparator.comparingLong(Event::line))
         .forEach(invoked -> operations.accept(operation(invoked, null)));
   }
 
-  private void accept(Event event) throws Event.Malformed {
+  private void accept(Event event) throws Event.MalformedLineException {
     var before = latest.put(event.process(), event);
     if (before != null && event.time() < before.time()) {
-      throw new Event.Malformed(
+      throw new Event.MalformedLineException(
           "time goes backwards for process %d: %d after %d on line %d"
               .formatted(event.process(), event.time(), before.time(), before.line()));
     }
     if (event.type().equals("invoke")) {
-      var unfinished = open.putIfAbsent(event.process(), event);
+      var unfinished = pending.putIfAbsent(event.process(), event);
       if (unfinished != null) {
-        throw new Event.Malformed(
-            "process %d invokes a %s while its %s of line %d is open; a process does one thing at a time"
+        throw new Event.MalformedLineException(
+            "process %d invokes a %s while its %s on line %d is pending; a process can have only one pending operation"
                 .formatted(event.process(), event.f(), unfinished.f(), unfinished.line()));
       }
       return;
     }
-    var invoked = open.remove(event.process());
+    var invoked = pending.remove(event.process());
     if (invoked == null) {
-      throw new Event.Malformed(
-          "%s without an invoke: process %d has nothing open"
+      throw new Event.MalformedLineException(
+          "%s without an invoke: process %d has no pending operation"
               .formatted(event.type(), event.process()));
     }
     if (!invoked.f().equals(event.f())
         || (event.key() != null && !event.key().equals(invoked.key()))) {
-      throw new Event.Malformed(
+      throw new Event.MalformedLineException(
           "process %d completes %s %s, but invoked %s %s on line %d"
               .formatted(
                   event.process(),
@@ -110,14 +113,14 @@ public final class HistoryReader {
         completed == null || completed.type().equals("info")
             ? Outcome.INFO
             : completed.type().equals("ok") ? Outcome.OK : Outcome.FAIL;
-    var argument = shared(invoked.value());
+    var argument = intern(invoked.value());
     return new Operation(
         source,
         invoked.process(),
         invoked.f(),
-        (String) shared(invoked.key()),
+        (String) intern(invoked.key()),
         argument,
-        completed != null && completed.hasValue() ? shared(completed.value()) : argument,
+        completed != null && completed.hasValue() ? intern(completed.value()) : argument,
         outcome,
         invoked.time(),
         completed == null || outcome == Outcome.INFO ? Long.MAX_VALUE : completed.time(),
@@ -126,37 +129,40 @@ public final class HistoryReader {
         completed == null ? invoked.details() : merged(invoked.details(), completed.details()));
   }
 
-  private @Nullable Object shared(@Nullable Object value) {
+  private @Nullable Object intern(@Nullable Object value) {
     if (value == null) {
       return null;
     }
-    var known = shared.get(value);
+    var known = interned.get(value);
     if (known != null) {
       return known;
     }
-    if (shared.size() < MAX_SHARED) {
-      shared.put(value, value);
+    if (interned.size() < MAX_INTERNED) {
+      interned.put(value, value);
     }
     return value;
   }
 
-  /** The completion's, and the invocation's where that says nothing. */
-  private static Details merged(Details asked, Details told) {
-    if (asked.equals(Details.NONE) || asked.equals(told)) {
-      return told;
+  /**
+   * Merges the details of an invocation and its completion. The completion's fields take
+   * precedence.
+   */
+  private static Details merged(Details invocation, Details completion) {
+    if (invocation.equals(Details.NONE) || invocation.equals(completion)) {
+      return completion;
     }
     return new Details(
-        or(told.version(), asked.version()),
-        or(told.expected(), asked.expected()),
-        or(told.node(), asked.node()),
-        or(told.session(), asked.session()),
-        or(told.consistency(), asked.consistency()),
-        or(told.stalenessMs(), asked.stalenessMs()),
-        or(told.fence(), asked.fence()),
-        or(told.until(), asked.until()),
-        or(told.index(), asked.index()),
-        or(told.scan(), asked.scan()),
-        or(told.attempts(), asked.attempts()));
+        or(completion.version(), invocation.version()),
+        or(completion.expected(), invocation.expected()),
+        or(completion.node(), invocation.node()),
+        or(completion.session(), invocation.session()),
+        or(completion.consistency(), invocation.consistency()),
+        or(completion.stalenessMs(), invocation.stalenessMs()),
+        or(completion.fence(), invocation.fence()),
+        or(completion.until(), invocation.until()),
+        or(completion.index(), invocation.index()),
+        or(completion.scan(), invocation.scan()),
+        or(completion.attempts(), invocation.attempts()));
   }
 
   private static <T> @Nullable T or(@Nullable T first, @Nullable T second) {

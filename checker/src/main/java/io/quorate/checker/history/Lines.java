@@ -8,9 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of a stream as strict UTF-8, one at a time, with their numbers. */
+/** Reads numbered lines from a stream, rejecting invalid UTF-8. Not thread-safe. */
 final class Lines {
-  /** No operation is larger; something that is not a history might be one endless line. */
+  /**
+   * The maximum line length. No valid operation is larger, and the limit bounds memory use if the
+   * input is not a history.
+   */
   private static final int MAX_LINE_BYTES = 32 << 20;
 
   private final InputStream in;
@@ -19,24 +22,27 @@ final class Lines {
   private int from;
   private int to;
   private long number;
-  private boolean ended = true;
+  private boolean isTerminated = true;
 
   Lines(InputStream in, String source) {
     this.in = in;
     this.source = source;
   }
 
-  /** Of the line that {@link #next} answered last, from 1. */
+  /** Returns the 1-based number of the line that {@link #next} last returned. */
   long number() {
     return number;
   }
 
-  /** Whether that line had a line end: the last one of a program that was killed may lack it. */
-  boolean ended() {
-    return ended;
+  /**
+   * Returns whether the last line returned ended with a newline. The final line may not if the
+   * recording program was killed.
+   */
+  boolean isTerminated() {
+    return isTerminated;
   }
 
-  /** Without its end; null after the last. */
+  /** Returns the next line without its newline, or null at the end of the stream. */
   @Nullable String next() throws IOException {
     var searched = from;
     while (true) {
@@ -52,7 +58,7 @@ final class Lines {
         if (length == 0) {
           return null;
         }
-        ended = false;
+        isTerminated = false;
         var line = text(to);
         from = to;
         return line;
@@ -76,12 +82,15 @@ final class Lines {
           .newDecoder()
           .decode(ByteBuffer.wrap(buffer, from, length))
           .toString();
-    } catch (CharacterCodingException invalid) {
-      throw new MalformedHistoryException(source, number, "it is not UTF-8 text");
+    } catch (CharacterCodingException e) {
+      throw new MalformedHistoryException(source, number, "the line is not valid UTF-8");
     }
   }
 
-  /** Reads more behind what is there, which moves to the front; false at the end. */
+  /**
+   * Moves the unread bytes to the front of the buffer and reads more. Returns false at the end of
+   * the stream.
+   */
   private boolean fill() throws IOException {
     if (from > 0) {
       System.arraycopy(buffer, from, buffer, 0, to - from);
@@ -91,7 +100,7 @@ final class Lines {
     if (to == buffer.length) {
       if (to >= MAX_LINE_BYTES) {
         throw new MalformedHistoryException(
-            source, number + 1, "it is longer than " + MAX_LINE_BYTES + " bytes");
+            source, number + 1, "the line is longer than " + MAX_LINE_BYTES + " bytes");
       }
       buffer = Arrays.copyOf(buffer, 2 * to);
     }

@@ -2,25 +2,28 @@ package io.quorate.checker.history;
 
 import java.io.IOException;
 
-/** A file that is not a recorded history; it names the first line that is wrong, and why. */
+/**
+ * Signals that the input is not a valid history. The message identifies the first invalid line and
+ * the reason.
+ */
 public final class MalformedHistoryException extends IOException {
   private static final long serialVersionUID = 1;
 
   private final String source;
   private final long line;
 
-  MalformedHistoryException(String source, long line, String why) {
-    super(source + ", line " + line + ": " + why);
+  MalformedHistoryException(String source, long line, String reason) {
+    super(source + ", line " + line + ": " + reason);
     this.source = source;
     this.line = line;
   }
 
-  /** What was read: a file's name. */
+  /** Returns the name of the file or stream that was being read. */
   public String source() {
     return source;
   }
 
-  /** From 1. */
+  /** Returns the 1-based number of the invalid line. */
   public long line() {
     return line;
   }

@@ -7,18 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An invocation and what became of it. Values are strings, longs, doubles, booleans, lists, maps
- * and null, as in JSON.
+ * An invocation paired with its completion. Values use the JSON types: strings, longs, doubles,
+ * booleans, lists, maps and null.
  *
- * @param source the file that it stands in
- * @param f what was asked: an {@link OperationKind}, or something that no checker knows
- * @param key null where the operation is not on one key
+ * @param source the name of the file that contains the operation
+ * @param f the function invoked: an {@link OperationKind}, or any other name, which the checkers
+ *     ignore
+ * @param key the key, or null if the operation does not apply to a single key
  * @param argument the value of the invocation
- * @param result the value of the completion; the invocation's where that has none
- * @param invokedAt ns, on the clock that all sources share
- * @param returnedAt ns; {@link Long#MAX_VALUE} when the outcome is INFO
- * @param invokeLine from 1
- * @param returnLine 0 when the history ends before it does
+ * @param result the value of the completion, or of the invocation if the completion has none
+ * @param invokedAt the invocation time in nanoseconds, on the clock that all sources share
+ * @param returnedAt the completion time in nanoseconds, or {@link Long#MAX_VALUE} if the outcome is
+ *     {@code INFO}
+ * @param invokeLine the 1-based line number of the invocation
+ * @param returnLine the line number of the completion, or 0 if the history has no completion
  */
 public record Operation(
     String source,
@@ -37,7 +39,7 @@ public record Operation(
     return outcome == Outcome.OK;
   }
 
-  /** Whether it returned before the other was invoked; at the same instant is not before. */
+  /** Returns whether this operation completed strictly before {@code other} was invoked. */
   public boolean precedes(Operation other) {
     return returnedAt < other.invokedAt;
   }
@@ -46,13 +48,13 @@ public record Operation(
     return details.version();
   }
 
-  /** Whose guarantees hold for it: its session, or else its process. */
+  /** Returns the operation's session name, or an identifier of its process if it has no session. */
   public String session() {
     var named = details.session();
     return named != null ? named : source + "#" + process;
   }
 
-  /** Whether it writes a register, or may have. */
+  /** Returns whether this operation wrote to a register or may have done so. */
   public boolean mutates() {
     return outcome != Outcome.FAIL
         && (f.equals(OperationKind.WRITE)
@@ -60,7 +62,10 @@ public record Operation(
             || f.equals(OperationKind.DELETE));
   }
 
-  /** What a register holds after it. Only of one that {@link #mutates}. */
+  /**
+   * Returns the register's value after this operation. Meaningful only if {@link #mutates} returns
+   * true.
+   */
   public @Nullable Object written() {
     if (f.equals(OperationKind.DELETE)) {
       return null;
@@ -68,7 +73,10 @@ public record Operation(
     return f.equals(OperationKind.CAS) && argument instanceof List<?> pair ? pair.get(1) : argument;
   }
 
-  /** For people: {@code write "a" if version 2 (line 3, process 1)}. */
+  /**
+   * Returns a human-readable description, such as {@code write "a" if version 2 (line 3, process
+   * 1)}.
+   */
   public String describe() {
     var shown = ok() && f.equals(OperationKind.READ) ? result : argument;
     var text = shown == null && !f.equals(OperationKind.READ) ? "" : " " + Json.text(shown);

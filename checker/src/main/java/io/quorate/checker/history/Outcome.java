@@ -1,11 +1,14 @@
 package io.quorate.checker.history;
 
-/** How an operation ended. */
+/** The outcome of an operation, using Jepsen's completion types. */
 public enum Outcome {
-  /** It took effect between its invocation and its return. */
+  /** The operation took effect between its invocation and its completion. */
   OK,
-  /** It surely did not happen and never will. */
+  /** The operation definitely did not take effect and never will. */
   FAIL,
-  /** Unknown: it may take effect at any time after its invocation, or never. */
+  /**
+   * The outcome is indeterminate: the operation may take effect at any time after its invocation,
+   * or never.
+   */
   INFO
 }

@@ -1,9 +1,9 @@
 /**
- * Reads recorded histories, whose format {@link io.quorate.history} describes.
+ * Reads recorded histories in the format described in {@link io.quorate.history}.
  *
- * <p>{@link io.quorate.checker.history.HistoryReader} streams: its memory grows with the number of
- * processes, not of lines. Whatever is wrong with a line is reported with the line's number. {@link
- * io.quorate.checker.history.History} groups operations by key for the checkers.
+ * <p>{@link io.quorate.checker.history.HistoryReader} streams its input, so its memory use grows
+ * with the number of processes rather than the number of lines. Errors include the line number.
+ * {@link io.quorate.checker.history.History} groups the operations by key for the checkers.
  */
 @NullMarked
 package io.quorate.checker.history;

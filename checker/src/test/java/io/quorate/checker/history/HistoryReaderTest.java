@@ -41,7 +41,7 @@ class HistoryReaderTest {
   }
 
   @Test
-  void whatIsNeverCompletedIsUnknown() throws IOException {
+  void treatsAnUncompletedOperationAsIndeterminate() throws IOException {
     var operation = read(INVOKE).get(0);
     assertEquals(Outcome.INFO, operation.outcome());
     assertEquals(Long.MAX_VALUE, operation.returnedAt());
@@ -61,7 +61,7 @@ class HistoryReaderTest {
   }
 
   @Test
-  void optionalFieldsStandAtEitherLine() throws IOException {
+  void readsOptionalFieldsFromInvocationAndCompletion() throws IOException {
     var details =
         read(INVOKE.replace("\"time\"", "\"session\":\"s\",\"expected\":2,\"version\":1,\"time\"")
                 + OK.replace("\"time\"", "\"version\":[12,3],\"node\":\"n1\",\"time\""))
@@ -87,7 +87,8 @@ class HistoryReaderTest {
       quoteCharacter = '\0',
       value = {
         "{\"process\":1                                                        | not JSON, column"
-            + " 13: Unexpected end-of-input: expected close marker for Object; it is the last",
+            + " 13: Unexpected end-of-input: expected close marker for Object; the last line is"
+            + " unterminated",
         "hello                                                                 | not JSON, column"
             + " 1: Unrecognized token 'hello'",
         "[1]                                                                   | expected a JSON"
@@ -102,48 +103,49 @@ class HistoryReaderTest {
             + " \"key\"",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\"}         | the field \"time\""
             + " is missing",
-        "{\"process\":\"1\",\"type\":\"ok\",\"f\":\"w\",\"time\":9}            | \"process\" is a"
-            + " whole number; found \"1\"",
-        "{\"process\":1,\"type\":\"done\",\"f\":\"w\",\"time\":9}              | \"type\" is"
+        "{\"process\":\"1\",\"type\":\"ok\",\"f\":\"w\",\"time\":9}            | \"process\" must"
+            + " be an integer; found \"1\"",
+        "{\"process\":1,\"type\":\"done\",\"f\":\"w\",\"time\":9}              | \"type\" must be"
             + " invoke, ok, fail or info; found \"done\"",
-        "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":7,\"time\":9}  | \"key\" is a"
+        "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":7,\"time\":9}  | \"key\" must be a"
             + " string or null; found 7",
         "{\"process\":2,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":9} | ok without an"
-            + " invoke: process 2 has nothing open",
+            + " invoke: process 2 has no pending operation",
         "{\"process\":1,\"type\":\"invoke\",\"f\":\"read\",\"key\":\"a\",\"time\":9} | process 1"
-            + " invokes a read while its write of line 1 is open",
+            + " invokes a read while its write on line 1 is pending",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":4} | time goes"
             + " backwards for process 1: 4 after 5 on line 1",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"b\",\"time\":9} | process 1"
             + " completes write \"b\", but invoked write \"a\" on line 1",
         "{\"process\":3,\"type\":\"invoke\",\"f\":\"write\",\"key\":\"b\",\"time\":9} | a write"
             + " needs a \"value\"",
-        "{\"process\":3,\"type\":\"invoke\",\"f\":\"cas\",\"key\":\"b\",\"value\":1,\"time\":9} | a"
-            + " cas has the value [from,to]",
+        "{\"process\":3,\"type\":\"invoke\",\"f\":\"cas\",\"key\":\"b\",\"value\":1,\"time\":9} |"
+            + " the value of a cas must be [from,to]",
         "{\"process\":3,\"type\":\"invoke\",\"f\":\"txn\",\"value\":[[\"w\",1,2]],\"time\":9} | a"
-            + " txn is a list of",
+            + " txn must be a list of",
         "{\"process\":3,\"type\":\"invoke\",\"f\":\"add\",\"key\":\"b\",\"value\":\"1\",\"time\":9}"
-            + " | an add has a whole number",
+            + " | the value of an add must be an integer",
         "{\"process\":3,\"type\":\"invoke\",\"f\":\"delete_range\",\"value\":[\"a\"],\"time\":9} |"
-            + " a delete_range has the value [start,end]",
+            + " the value of a delete_range must be [start,end]",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":9,\"version\":\"1\"}"
-            + " | \"version\" is a whole number or [generation,number]",
+            + " | \"version\" must be an integer or [generation,number]",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":9,\"expected\":[1]}"
-            + " | \"expected\" is a whole number or [generation,number]; found [1]",
+            + " | \"expected\" must be an integer or [generation,number]; found [1]",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":9,\"expected\":0} |"
-            + " \"expected\" is a version from 1 (a cas from null expects absence); found 0",
+            + " \"expected\" must be at least 1 (use a cas from null to expect an absent key);"
+            + " found 0",
         "{\"process\":1,\"type\":\"ok\",\"f\":\"write\",\"key\":\"a\",\"time\":99999999999999999999}"
             + " | not JSON, column 75: Numeric value (99999999999999999999) out of range of long",
       })
-  void aMalformedLineIsToldWithItsNumber(String line, String why) {
+  void reportsAMalformedLineWithItsNumber(String line, String reason) {
     var failure = assertThrows(MalformedHistoryException.class, () -> read(INVOKE + "\n" + line));
     assertEquals(3, failure.line());
     assertTrue(
-        String.valueOf(failure.getMessage()).startsWith("f, line 3: " + why), failure::toString);
+        String.valueOf(failure.getMessage()).startsWith("f, line 3: " + reason), failure::toString);
   }
 
   @Test
-  void whatIsNotUtf8IsMalformed() {
+  void rejectsInvalidUtf8() {
     var bytes = (INVOKE + "{\"f\":\"é\"}").getBytes(StandardCharsets.ISO_8859_1);
     var failure =
         assertThrows(
@@ -153,14 +155,14 @@ class HistoryReaderTest {
   }
 
   @Test
-  void anIncompleteLastLineMeansThatTheProgramWasKilled() {
+  void suggestsRemovingATruncatedLastLine() {
     var failure =
         assertThrows(MalformedHistoryException.class, () -> read(INVOKE + OK.substring(0, 20)));
     assertTrue(String.valueOf(failure.getMessage()).contains("remove it"), failure::toString);
   }
 
   @Test
-  void aRangeDeleteReachesItsKeysInTheOrderOfBytes() throws IOException {
+  void expandsARangeDeleteUsingByteOrder() throws IOException {
     var history =
         History.of(
             read(

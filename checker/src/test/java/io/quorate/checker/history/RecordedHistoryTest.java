@@ -22,16 +22,16 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a {@link Recorder} writes is what {@link History} reads. */
+/** Tests that {@link History} reads the files that a {@link Recorder} writes. */
 class RecordedHistoryTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file() {
-    return folder.resolve("history.jsonl");
+    return directory.resolve("history.jsonl");
   }
 
   @Test
-  void whatIsRecordedIsRead() throws IOException {
+  void readsRecordedOperations() throws IOException {
     try (var recorder = Recorder.open(file(), "s", RecorderOptions.DEFAULTS)) {
       recorder
           .invoke(OperationKind.WRITE, "a\"é", "1")
@@ -62,7 +62,7 @@ class RecordedHistoryTest {
   }
 
   @Test
-  void whatLocksAndScansSayIsRead() throws IOException {
+  void readsLockAndScanDetails() throws IOException {
     try (var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS)) {
       recorder.invoke(OperationKind.ACQUIRE, "lock", null).ok(7L, Completion.granted(7, 99));
       recorder.invoke(OperationKind.WRITE, "data", "1").ok(Completion.fenced(7, new Version(3, 1)));
@@ -107,11 +107,11 @@ class RecordedHistoryTest {
     var history = History.read(file());
     assertEquals(16_000, history.operations().size());
     var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
-    assertTrue(report.holds(), report::toString);
+    assertTrue(report.isValid(), report::toString);
   }
 
   @Test
-  void whatDoesNotFitGivesItsKeyUpAndSaysSo() throws IOException {
+  void marksAKeyAsDroppedWhenTheRecorderIsFull() throws IOException {
     RecorderStatistics statistics;
     try (var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS.withCapacity(1))) {
       for (var i = 0; i < 100_000 && recorder.statistics().dropped() == 0; i++) {
@@ -124,12 +124,12 @@ class RecordedHistoryTest {
     assertTrue(history.droppedKeys().contains("a"));
     assertFalse(history.byKey().containsKey("a"));
     var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
-    assertFalse(report.holds());
+    assertFalse(report.isValid());
     assertTrue(report.unknowns().get(0).contains("key a"), report::toString);
   }
 
   @Test
-  void afterItsEndNothingIsRecordedAndNothingFails() throws IOException {
+  void ignoresOperationsAfterClose() throws IOException {
     var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS);
     var open = recorder.invoke(OperationKind.WRITE, "a", "1");
     recorder.close();

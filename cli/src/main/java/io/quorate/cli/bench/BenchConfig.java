@@ -8,30 +8,30 @@ import io.quorate.json.Json;
 import java.util.List;
 
 /**
- * What is asked for.
+ * The parameters of a benchmark run.
  *
- * @param connections clients that the load is spread over
- * @param keep leave the keys there
+ * @param connections the number of clients over which the load is spread
+ * @param keep whether to keep the keys after the run
  */
 record BenchConfig(
     Workload workload,
     LoadPlan plan,
-    Schedule pace,
+    Schedule schedule,
     int connections,
     LoadRun.Times times,
     boolean keep,
     List<String> endpoints) {
-  /** All keys of all runs begin with it. */
+  /** The prefix of all benchmark keys. */
   static final String PREFIX = "bench/";
 
   boolean reads() {
     return plan.kinds().contains(OperationKind.GET);
   }
 
-  /** For people. */
+  /** Returns a one-line, human-readable summary of the parameters. */
   String title() {
     var load =
-        switch (pace) {
+        switch (schedule) {
           case Schedule.Closed closed -> "%,d callers".formatted(closed.callers());
           case Schedule.Open open -> "%,.1f operations per second".formatted(open.rate());
         };
@@ -47,15 +47,19 @@ record BenchConfig(
             times.warmUpSeconds());
   }
 
-  /** For scripts; throws {@link IllegalArgumentException} when the workload makes no sense. */
+  /**
+   * Returns the parameters as JSON fields.
+   *
+   * @throws IllegalArgumentException if the workload's read or write options are invalid
+   */
   Json.Fields parameters() {
     var fields =
         Json.fields()
             .add("workload", workload.name())
-            .add("loop", pace instanceof Schedule.Open ? "open" : "closed")
-            .add("clients", pace instanceof Schedule.Closed closed ? closed.callers() : null)
-            .add("rate", pace instanceof Schedule.Open open ? open.rate() : null)
-            .add("max_outstanding", pace.most())
+            .add("loop", schedule instanceof Schedule.Open ? "open" : "closed")
+            .add("clients", schedule instanceof Schedule.Closed closed ? closed.callers() : null)
+            .add("rate", schedule instanceof Schedule.Open open ? open.rate() : null)
+            .add("max_outstanding", schedule.maxOutstanding())
             .add("connections", connections)
             .add("seconds", times.seconds())
             .add("warm_up", times.warmUpSeconds())

@@ -4,17 +4,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate bench mixed}. */
+/** Implements {@code quorate bench mixed}, a benchmark of both reads and writes. */
 @Command(
     name = "mixed",
     description = {
-      "Reads and puts keys at random and measures throughput and latency, of both and of each.",
-      "The keys are bench/0000000000 and on. They are loaded first, unless all are there with"
-          + " values",
-      "of that size; what was loaded is deleted at the end, unless --keep is given.",
-      "Ctrl-C ends it and prints what there is.",
-      "Exit code 0: it lasted as long as it should; 1: interrupted; 4: the cluster did not answer",
-      "any more. Errors are results: they do not change the exit code."
+      "Reads and writes random keys and measures throughput and latency, overall and by operation.",
+      "Keys are numbered from bench/0000000000. They are loaded first unless they all exist with"
+          + " the requested value size. Loaded keys are deleted afterward unless --keep is given.",
+      "Press Ctrl-C to stop early and print partial results.",
+      "Exit codes: 0 if the run completed, 1 if it was interrupted, 4 if the cluster stopped"
+          + " responding. Individual request errors are reported but do not affect the exit code."
     },
     footer = {
       "",
@@ -28,14 +27,14 @@ final class BenchMixed extends BenchSubcommand {
 
   @Option(
       names = "--read-share",
-      paramLabel = "PART",
-      description = "How many of the operations are gets, 0 to 1 (default: 0.5).")
+      paramLabel = "FRACTION",
+      description = "Fraction of operations that are gets, from 0 to 1 (default: 0.5).")
   private double readShare = 0.5;
 
   @Override
   Workload workload() {
     if (!(readShare >= 0 && readShare <= 1)) {
-      throw usage("--read-share is 0 to 1; found " + readShare);
+      throw usage("--read-share must be between 0 and 1; found " + readShare);
     }
     return new Workload("mixed", readShare, writes, reads);
   }

@@ -3,16 +3,16 @@ package io.quorate.cli.bench;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code quorate bench put}. */
+/** Implements {@code quorate bench put}, a write-only benchmark. */
 @Command(
     name = "put",
     description = {
-      "Puts random values and measures throughput and latency.",
-      "The keys are bench/0000000000 and on. They are deleted at the end, unless --keep is given"
-          + " or",
-      "all were there before. Ctrl-C ends it and prints what there is.",
-      "Exit code 0: it lasted as long as it should; 1: interrupted; 4: the cluster did not answer",
-      "any more. Errors are results: they do not change the exit code."
+      "Writes random values and measures throughput and latency.",
+      "Keys are numbered from bench/0000000000. They are deleted afterward unless --keep is given"
+          + " or they all existed before the run.",
+      "Press Ctrl-C to stop early and print partial results.",
+      "Exit codes: 0 if the run completed, 1 if it was interrupted, 4 if the cluster stopped"
+          + " responding. Individual request errors are reported but do not affect the exit code."
     },
     footer = {
       "",

@@ -6,31 +6,39 @@ import io.quorate.client.ReadPreference;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The options of the gets of a load; those of {@code kv get}, by its names too. */
+/** The read options of a benchmark. The option names of {@code kv get} are accepted as aliases. */
 final class BenchReadOptions {
   @Option(
       names = {"--read-consistency", "--consistency"},
       paramLabel = "LEVEL",
       description = {
-        "What a get may see, as of `kv get`: linearizable (default), lease, session,",
-        "bounded:500ms or eventual."
+        "Read consistency level, as for `kv get`: linearizable (default), lease, session,"
+            + " bounded:500ms or eventual."
       })
   private String consistency = Consistency.LINEARIZABLE.toString();
 
   @Option(
       names = {"--read-from", "--preference"},
-      paramLabel = "WHO",
+      paramLabel = "PREFERENCE",
       description =
-          "Which node serves a get: leader, follower, nearest, or a preference of `kv get`;"
-              + " primary-preferred unless given.")
+          "Node to read from: leader, follower, nearest, or any read preference of `kv get`"
+              + " (default: primary-preferred).")
   private String from = ReadPreference.PRIMARY_PREFERRED.toString();
 
-  /** Throws {@link IllegalArgumentException} when there is no such level. */
+  /**
+   * Returns the selected consistency level.
+   *
+   * @throws IllegalArgumentException if the level is invalid
+   */
   Consistency consistency() {
     return Consistency.parse(consistency);
   }
 
-  /** Throws {@link IllegalArgumentException} when there is no such preference. */
+  /**
+   * Returns the selected read preference.
+   *
+   * @throws IllegalArgumentException if the preference is invalid
+   */
   ReadPreference preference() {
     return switch (from.toLowerCase(Locale.ROOT)) {
       case "leader" -> ReadPreference.PRIMARY;
@@ -39,7 +47,7 @@ final class BenchReadOptions {
     };
   }
 
-  AsyncKv of(AsyncKv kv) {
+  AsyncKv applyTo(AsyncKv kv) {
     return kv.withConsistency(consistency()).withReadPreference(preference());
   }
 }

@@ -18,46 +18,49 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** One run against a cluster, from the first look at its keys to their deletion. */
+/**
+ * Runs one benchmark against a cluster: loads the keys if needed, measures, prints the results and
+ * deletes the keys.
+ */
 final class BenchRun {
-  private final BenchConfig order;
+  private final BenchConfig config;
   private final Terminal terminal;
   private final Output output;
 
-  BenchRun(BenchConfig order, Terminal terminal, Output output) {
-    this.order = order;
+  BenchRun(BenchConfig config, Terminal terminal, Output output) {
+    this.config = config;
     this.terminal = terminal;
     this.output = output;
   }
 
-  /** Does it, prints the results, and answers the exit code. */
+  /** Runs the benchmark, prints the results and returns the exit code. */
   int run() throws InterruptedException {
-    try (var interruption = new ShutdownHandler();
-        var clients = Clients.open(order);
-        var keys = new StoredKeys(clients.first().kv(), order, interruption, output::note)) {
-      var targets = clients.targets(order.workload());
+    try (var shutdown = new ShutdownHandler();
+        var clients = Clients.open(config);
+        var keys = new StoredKeys(clients.first().kv(), config, shutdown, output::note)) {
+      var targets = clients.targets(config.workload());
       var loaded =
-          order.reads() && !keys.areComplete()
-              ? Optional.of(load(targets, interruption))
+          config.reads() && !keys.areComplete()
+              ? Optional.of(load(targets, shutdown))
               : Optional.<Loaded>empty();
-      output.note(order.title());
-      var run = LoadRun.of(order.plan(), order.pace(), targets, order.times());
-      var report = run.run(interruption.asked(), this::progress);
+      output.note(config.title());
+      var run = LoadRun.of(config.plan(), config.schedule(), targets, config.times());
+      var report = run.run(shutdown.requested(), this::progress);
       print(report, loaded);
       return exitCode(report);
     }
   }
 
-  private Loaded load(List<QuorateTarget> targets, ShutdownHandler interruption) {
-    output.note("loading %,d keys".formatted(order.plan().keys().count()));
+  private Loaded load(List<QuorateTarget> targets, ShutdownHandler shutdown) {
+    output.note("loading %,d keys".formatted(config.plan().keys().count()));
     try {
-      var loaded = Loader.load(order.plan(), targets, interruption::isAsked);
+      var loaded = Loader.load(config.plan(), targets, shutdown::isRequested);
       output.note(text(loaded));
       return loaded;
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       throw CommandFailure.of(failure)
-          .withContext("while the keys were loaded: ", "Nothing is measured.");
+          .withContext("failed to load the keys: ", "The benchmark was not run.");
     }
   }
 
@@ -78,7 +81,7 @@ final class BenchRun {
     output.document(
         ReportJson.of(report)
             .add("load", loaded.map(BenchRun::json).orElse(null))
-            .add("parameters", order.parameters()));
+            .add("parameters", config.parameters()));
   }
 
   private static Json.Fields json(Loaded loaded) {
@@ -89,7 +92,7 @@ final class BenchRun {
   }
 
   private static int exitCode(Report report) {
-    return switch (report.ended()) {
+    return switch (report.result()) {
       case DONE -> ExitCode.OK;
       case INTERRUPTED -> ExitCode.FAILED;
       case UNANSWERED -> ExitCode.UNKNOWN;

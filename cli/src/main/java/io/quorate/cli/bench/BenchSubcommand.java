@@ -3,21 +3,21 @@ package io.quorate.cli.bench;
 import io.quorate.cli.Subcommand;
 import picocli.CommandLine.Mixin;
 
-/** A load; the verbs differ in what it consists of. */
+/** The base class of the benchmark commands, which differ only in their workload. */
 abstract class BenchSubcommand extends Subcommand {
   @Mixin private LoadOptions options = new LoadOptions();
 
-  /** What the load consists of. */
+  /** Returns the mix of operations that this command runs. */
   abstract Workload workload();
 
   @Override
   public final Integer call() throws InterruptedException {
-    return new BenchRun(order(), terminal(), output()).run();
+    return new BenchRun(config(), terminal(), output()).run();
   }
 
-  private BenchConfig order() {
+  private BenchConfig config() {
     try {
-      return options.order(workload(), root().timeout(), root().endpoints());
+      return options.config(workload(), root().timeout(), root().endpoints());
     } catch (IllegalArgumentException e) {
       throw usage(String.valueOf(e.getMessage()));
     }

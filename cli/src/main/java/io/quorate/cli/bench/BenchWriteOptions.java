@@ -4,20 +4,24 @@ import io.quorate.client.AsyncKv;
 import io.quorate.client.WriteConcern;
 import picocli.CommandLine.Option;
 
-/** The option of the puts of a load. */
+/** The write options of a benchmark. */
 final class BenchWriteOptions {
   @Option(
       names = "--concern",
       paramLabel = "CONCERN",
-      description = "What a put waits for, as of `kv put` (default: what the mode demands).")
+      description = "Write concern, as for `kv put` (default: determined by the replication mode).")
   private String concern = WriteConcern.DEFAULT.toString();
 
-  /** Throws {@link IllegalArgumentException} when there is no such concern. */
+  /**
+   * Returns the selected write concern.
+   *
+   * @throws IllegalArgumentException if the concern is invalid
+   */
   WriteConcern concern() {
     return WriteConcern.parse(concern);
   }
 
-  AsyncKv of(AsyncKv kv) {
+  AsyncKv applyTo(AsyncKv kv) {
     return kv.withWriteConcern(concern());
   }
 }

@@ -7,12 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 
-/** The clients that a load is spread over. */
+/** The set of clients over which a benchmark spreads its load. */
 final class Clients implements AutoCloseable {
-  /** What a call occupies beside its value, and the unit that the client counts in. */
-  private static final int CALL_BYTES = 2_048;
+  /**
+   * The memory allowed per call in addition to its value, covering the call's overhead and the
+   * client's accounting granularity.
+   */
+  private static final int CALL_OVERHEAD_BYTES = 2_048;
 
-  private static final long LEAST_BYTES = 4L << 20;
+  private static final long MIN_IN_FLIGHT_BYTES = 4L << 20;
 
   private final List<QuorateClient> all;
 
@@ -20,31 +23,39 @@ final class Clients implements AutoCloseable {
     this.all = all;
   }
 
-  /** Throws {@link IllegalArgumentException} when an endpoint is none. */
-  static Clients open(BenchConfig order) {
+  /**
+   * Opens one client for each configured connection.
+   *
+   * @throws IllegalArgumentException if an endpoint is invalid
+   */
+  static Clients open(BenchConfig config) {
     var all = new ArrayList<QuorateClient>();
-    for (var i = 0; i < order.connections(); i++) all.add(open(order, calls(order)));
+    for (var i = 0; i < config.connections(); i++) all.add(open(config, maxInFlight(config)));
     return new Clients(all);
   }
 
-  /** Calls that one of them may have in flight, so that it refuses none. */
-  private static int calls(BenchConfig order) {
-    var load = Math.ceilDiv(order.pace().most(), order.connections());
-    return Math.max(load, Loader.window(order.plan().valueSize())) + 1;
+  /**
+   * Returns a per-client limit on in-flight calls that is high enough for the client never to
+   * reject one.
+   */
+  private static int maxInFlight(BenchConfig config) {
+    var load = Math.ceilDiv(config.schedule().maxOutstanding(), config.connections());
+    return Math.max(load, Loader.window(config.plan().valueSize())) + 1;
   }
 
   /*
-   * Futures complete on the thread of the sockets: the load does not block there, a hop to another thread would cost more than
-   * what is done, and what the replies of one frame set off leaves in one frame again.
+   * Futures complete directly on the I/O thread. The callbacks never block, a handoff to another
+   * thread would cost more than they do, and the requests triggered by one frame of responses are
+   * batched into one frame again.
    */
-  private static QuorateClient open(BenchConfig order, int calls) {
-    var bytes = (long) calls * (order.plan().valueSize() + CALL_BYTES);
+  private static QuorateClient open(BenchConfig config, int maxInFlight) {
+    var bytes = (long) maxInFlight * (config.plan().valueSize() + CALL_OVERHEAD_BYTES);
     return QuorateClient.builder()
-        .endpoints(order.endpoints())
-        .timeout(order.times().callTimeout())
+        .endpoints(config.endpoints())
+        .timeout(config.times().callTimeout())
         .clientName("quorate-bench")
-        .maxInFlight(calls)
-        .maxInFlightBytes(Math.max(LEAST_BYTES, bytes))
+        .maxInFlight(maxInFlight)
+        .maxInFlightBytes(Math.max(MIN_IN_FLIGHT_BYTES, bytes))
         .callbackExecutor(Runnable::run)
         .build();
   }
@@ -56,11 +67,13 @@ final class Clients implements AutoCloseable {
   List<QuorateTarget> targets(Workload workload) {
     return all.stream()
         .map(client -> client.kv().async())
-        .map(kv -> new QuorateTarget(workload.writes().of(kv), workload.reads().of(kv)))
+        .map(kv -> new QuorateTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
         .toList();
   }
 
-  /** All at once: each waits a moment for its farewell. */
+  /**
+   * Closes all clients concurrently, because each one waits briefly for its shutdown to complete.
+   */
   @Override
   public void close() {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

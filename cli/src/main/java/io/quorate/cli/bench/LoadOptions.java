@@ -11,22 +11,23 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of every load. */
+/** The options shared by all benchmark commands. */
 final class LoadOptions {
   private static final int DEFAULT_CLIENTS = 64;
   private static final int DEFAULT_OUTSTANDING = 10_000;
-  private static final int MOST_OUTSTANDING = 100_000;
-  private static final int MOST_CONNECTIONS = 1_000;
-  private static final int MOST_SECONDS = 86_400;
-  private static final double MOST_RATE = 10_000_000;
-  private static final int SEEDS = 1_000_000;
+  private static final int MAX_OUTSTANDING = 100_000;
+  private static final int MAX_CONNECTIONS = 1_000;
+  private static final int MAX_SECONDS = 86_400;
+  private static final double MAX_RATE = 10_000_000;
+  private static final int SEED_BOUND = 1_000_000;
 
   @Option(
       names = "--clients",
       paramLabel = "N",
       description = {
-        "A closed loop: so many callers, each with one operation outstanding (default: 64).",
-        "Those on one connection are one client, which batches."
+        "Number of concurrent callers in a closed loop, each with one outstanding operation"
+            + " (default: 64).",
+        "Callers on the same connection share a client, which batches their requests."
       })
   private @Nullable Integer clients;
 
@@ -34,8 +35,8 @@ final class LoadOptions {
       names = "--rate",
       paramLabel = "R",
       description = {
-        "An open loop instead: so many operations per second, whatever the cluster does.",
-        "A latency then counts from when the operation should have begun."
+        "Runs an open loop at this many operations per second, regardless of response times.",
+        "Latency is measured from the scheduled start of each operation."
       })
   private @Nullable Double rate;
 
@@ -43,111 +44,122 @@ final class LoadOptions {
       names = "--max-outstanding",
       paramLabel = "N",
       description =
-          "With --rate: most operations outstanding, 10000 unless given; what exceeds it is not"
-              + " sent, and counted.")
+          "Maximum number of outstanding operations with --rate (default: 10000). Operations over"
+              + " the limit are skipped and reported as not sent.")
   private @Nullable Integer maxOutstanding;
 
   @Option(
       names = "--connections",
       paramLabel = "N",
-      description = "Separate clients that the load is spread over (default: 1).")
+      description = "Number of separate clients to spread the load over (default: 1).")
   private int connections = 1;
 
-  @Option(names = "--seconds", paramLabel = "S", description = "Seconds to measure (default: 30).")
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      description = "Measurement time in seconds (default: 30).")
   private int seconds = 30;
 
   @Option(
       names = "--warm-up",
       paramLabel = "S",
-      description = "Seconds of load before, not measured (default: 10).")
+      description = "Warm-up time in seconds, excluded from the results (default: 10).")
   private int warmUp = 10;
 
   @Option(
       names = "--value-size",
       paramLabel = "BYTES",
-      description = "Size of a value (default: 256).")
+      description = "Size of each value in bytes (default: 256).")
   private int valueSize = 256;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "Keys that operations are spread over (default: 100000).")
+      description = "Number of distinct keys (default: 100000).")
   private int keys = 100_000;
 
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "An earlier run's seed, to repeat its random choices.")
+      description = "Random seed. Use the seed of an earlier run to repeat its random choices.")
   private @Nullable Long seed;
 
-  @Option(names = "--keep", description = "Keeps the keys for the next run.")
+  @Option(
+      names = "--keep",
+      description = "Keeps the keys after the run so that the next run can reuse them.")
   private boolean keep;
 
-  /** Throws {@link IllegalArgumentException} when the options make no sense. */
-  BenchConfig order(Workload workload, Duration timeout, List<String> endpoints) {
-    require("--seconds", seconds, 1, MOST_SECONDS);
-    require("--warm-up", warmUp, 0, MOST_SECONDS);
-    require("--value-size", valueSize, 0, Limits.VALUE_BYTES);
-    require("--keys", keys, 1, Keys.MOST);
-    var pace = pace();
-    require("--connections", connections, 1, Math.min(MOST_CONNECTIONS, pace.most()));
-    requireMemory(pace.most());
-    var order =
+  /**
+   * Validates the options and returns the benchmark configuration.
+   *
+   * @throws IllegalArgumentException if an option is invalid
+   */
+  BenchConfig config(Workload workload, Duration timeout, List<String> endpoints) {
+    requireInRange("--seconds", seconds, 1, MAX_SECONDS);
+    requireInRange("--warm-up", warmUp, 0, MAX_SECONDS);
+    requireInRange("--value-size", valueSize, 0, Limits.VALUE_BYTES);
+    requireInRange("--keys", keys, 1, Keys.MAX_COUNT);
+    var schedule = schedule();
+    requireInRange(
+        "--connections", connections, 1, Math.min(MAX_CONNECTIONS, schedule.maxOutstanding()));
+    requireMemory(schedule.maxOutstanding());
+    var config =
         new BenchConfig(
             workload,
             new LoadPlan(
                 new Keys(BenchConfig.PREFIX, keys), valueSize, workload.readShare(), seed()),
-            pace,
+            schedule,
             connections,
             new LoadRun.Times(warmUp, seconds, timeout),
             keep,
             endpoints);
-    var _ = order.parameters(); // whatever is wrong with the workload's options shows now
-    return order;
+    var _ = config.parameters(); // validates the workload's options
+    return config;
   }
 
-  private Schedule pace() {
-    var wanted = rate;
-    if (wanted == null) {
+  private Schedule schedule() {
+    var requestedRate = rate;
+    if (requestedRate == null) {
       if (maxOutstanding != null) {
-        throw new IllegalArgumentException("--max-outstanding goes with --rate only");
+        throw new IllegalArgumentException("--max-outstanding requires --rate");
       }
       var callers = clients == null ? DEFAULT_CLIENTS : clients;
-      require("--clients", callers, 1, MOST_OUTSTANDING);
+      requireInRange("--clients", callers, 1, MAX_OUTSTANDING);
       return new Schedule.Closed(callers);
     }
     if (clients != null) {
       throw new IllegalArgumentException(
-          "--clients is a closed loop and --rate an open one: give one of them");
+          "--clients (closed loop) and --rate (open loop) are mutually exclusive; use only one");
     }
-    if (!(wanted > 0 && wanted <= MOST_RATE)) {
+    if (!(requestedRate > 0 && requestedRate <= MAX_RATE)) {
       throw new IllegalArgumentException(
-          "--rate is more than 0 and at most %,.0f; found %s".formatted(MOST_RATE, wanted));
+          "--rate must be greater than 0 and at most %,.0f; found %s"
+              .formatted(MAX_RATE, requestedRate));
     }
-    var most = maxOutstanding == null ? DEFAULT_OUTSTANDING : maxOutstanding;
-    require("--max-outstanding", most, 1, MOST_OUTSTANDING);
-    return new Schedule.Open(wanted, most);
+    var max = maxOutstanding == null ? DEFAULT_OUTSTANDING : maxOutstanding;
+    requireInRange("--max-outstanding", max, 1, MAX_OUTSTANDING);
+    return new Schedule.Open(requestedRate, max);
   }
 
   private long seed() {
-    return seed != null ? seed : new Random().nextInt(SEEDS);
+    return seed != null ? seed : new Random().nextInt(SEED_BOUND);
   }
 
   private void requireMemory(int outstanding) {
     var bytes = (long) outstanding * valueSize;
-    var most = Runtime.getRuntime().maxMemory() / 3;
-    if (bytes > most) {
+    var max = Runtime.getRuntime().maxMemory() / 3;
+    if (bytes > max) {
       throw new IllegalArgumentException(
-          "%,d values of %,d bytes can be outstanding, %,d MiB, and this process has room for %,d:"
-                  .formatted(outstanding, valueSize, bytes >> 20, most >> 20)
-              + " fewer --clients (or --max-outstanding), or a smaller --value-size");
+          "%,d outstanding values of %,d bytes need %,d MiB, but only %,d MiB is available;"
+                  .formatted(outstanding, valueSize, bytes >> 20, max >> 20)
+              + " reduce --clients, --max-outstanding or --value-size");
     }
   }
 
-  private static void require(String option, long found, long least, long most) {
-    if (found < least || found > most) {
+  private static void requireInRange(String option, long value, long min, long max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          "%s is %,d to %,d; found %,d".formatted(option, least, most, found));
+          "%s must be between %,d and %,d; found %,d".formatted(option, min, max, value));
     }
   }
 }

@@ -6,59 +6,62 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /*
- * Ctrl-C and SIGTERM make the JVM run its shutdown hooks, and System.exit waits for them for ever. So the hook asks for the end, waits
- * until what there is has been printed, and ends the process itself: only so does it have an exit code of ours.
+ * Ctrl-C and SIGTERM run the JVM's shutdown hooks, and System.exit blocks indefinitely while they
+ * run. The hook therefore asks the benchmark to stop, waits until the partial results are printed,
+ * and halts the process itself, which is the only way to control the exit code.
  */
-/** Lets a run end early, with its results, when somebody ends the process. */
+/**
+ * Lets a benchmark stop early and print its results when the process receives Ctrl-C or SIGTERM.
+ */
 final class ShutdownHandler implements AutoCloseable {
-  /** How long somebody who wants to be gone waits for the keys to be deleted. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  /** How long key deletion may continue after shutdown has been requested. */
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** And, whatever hangs, for the end. */
-  private static final Duration LONGEST = Duration.ofSeconds(20);
+  /** How long the shutdown hook waits for the benchmark before it halts the process regardless. */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
 
-  private final CountDownLatch asked = new CountDownLatch(1);
+  private final CountDownLatch requested = new CountDownLatch(1);
   private final CountDownLatch done = new CountDownLatch(1);
-  private final Thread hook = new Thread(this::interrupted, "bench-interruption");
-  private volatile long askedAt;
+  private final Thread hook = new Thread(this::onShutdown, "bench-interruption");
+  private volatile long requestedAt;
 
   ShutdownHandler() {
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
-  private void interrupted() {
-    askedAt = System.nanoTime();
-    asked.countDown();
+  private void onShutdown() {
+    requestedAt = System.nanoTime();
+    requested.countDown();
     try {
-      var _ = done.await(LONGEST.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = done.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     Runtime.getRuntime().halt(ExitCode.FAILED);
   }
 
-  /** Opens when somebody wants the end. */
-  CountDownLatch asked() {
-    return asked;
+  /** Returns a latch that is released when shutdown is requested. */
+  CountDownLatch requested() {
+    return requested;
   }
 
-  boolean isAsked() {
-    return asked.getCount() == 0;
+  boolean isRequested() {
+    return requested.getCount() == 0;
   }
 
-  /** Somebody has waited long enough. */
+  /** Returns whether shutdown was requested and the time allowed for cleanup has expired. */
   boolean isOverdue() {
-    return isAsked() && System.nanoTime() - askedAt > PATIENCE.toNanos();
+    return isRequested() && System.nanoTime() - requestedAt > CLEANUP_TIMEOUT.toNanos();
   }
 
-  /** All that is to be told has been. */
+  /** Signals that all output has been printed, so the process may exit. */
   @Override
   public void close() {
     done.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // It is running and ends the process now.
+      // The hook is already running and will now halt the process.
     }
   }
 }

@@ -9,39 +9,41 @@ import io.quorate.harness.load.Keys;
 import java.util.function.Consumer;
 
 /**
- * The keys of a run as the cluster has them. Closing it deletes them, unless they are to be kept:
- * because somebody said so, or because all were there before, left by an earlier run for this one.
+ * Manages the benchmark's keys in the cluster. Closing this object deletes them, unless {@code
+ * --keep} was given or an earlier run had already left all of them in place.
  */
 final class StoredKeys implements AutoCloseable {
-  /** Deleted by one call, which its time-out bounds. */
-  private static final int CHUNK = 5_000;
+  /** The number of keys deleted per request, so that each request finishes within its timeout. */
+  private static final int DELETE_BATCH_SIZE = 5_000;
 
-  private static final String REST =
-      "delete what is left with: quorate kv delete --prefix " + BenchConfig.PREFIX;
+  private static final String CLEANUP_HINT =
+      "delete the remaining keys with: quorate kv delete --prefix " + BenchConfig.PREFIX;
 
   private final Kv kv;
   private final Keys keys;
   private final boolean complete;
   private final boolean keep;
-  private final ShutdownHandler interruption;
+  private final ShutdownHandler shutdown;
   private final Consumer<String> note;
 
-  /** Looks for them; {@code note} is told what happens, for people. */
-  StoredKeys(Kv kv, BenchConfig order, ShutdownHandler interruption, Consumer<String> note) {
+  /**
+   * Checks whether the keys already exist. {@code note} receives human-readable progress messages.
+   */
+  StoredKeys(Kv kv, BenchConfig config, ShutdownHandler shutdown, Consumer<String> note) {
     this.kv = kv;
-    this.keys = order.plan().keys();
-    this.interruption = interruption;
+    this.keys = config.plan().keys();
+    this.shutdown = shutdown;
     this.note = note;
-    complete = areAllThere() && haveValuesOf(order.plan().valueSize());
-    keep = order.keep() || complete;
+    complete = allKeysExist() && haveValueSize(config.plan().valueSize());
+    keep = config.keep() || complete;
   }
 
-  /** All were there before, with values of the size that is asked for. */
+  /** Returns whether all keys existed before the run with values of the requested size. */
   boolean areComplete() {
     return complete;
   }
 
-  private boolean areAllThere() {
+  private boolean allKeysExist() {
     var next = 0;
     try (var cursor = kv.scan(ScanOptions.range(key(0), key(keys.count())).withKeysOnly())) {
       for (var pair : cursor) {
@@ -52,12 +54,15 @@ final class StoredKeys implements AutoCloseable {
     return next == keys.count();
   }
 
-  /** They were put by one run, so the first and the last tell for all. */
-  private boolean haveValuesOf(int size) {
-    return hasValueOf(size, 0) && hasValueOf(size, keys.count() - 1);
+  /**
+   * Returns whether the values have the given size. Checks only the first and last key, because a
+   * single run wrote all of them.
+   */
+  private boolean haveValueSize(int size) {
+    return hasValueSize(size, 0) && hasValueSize(size, keys.count() - 1);
   }
 
-  private boolean hasValueOf(int size, int number) {
+  private boolean hasValueSize(int size, int number) {
     return kv.get(key(number)).value().filter(value -> value.size() == size).isPresent();
   }
 
@@ -72,19 +77,19 @@ final class StoredKeys implements AutoCloseable {
     try {
       delete();
     } catch (QuorateException e) {
-      // After an interruption there is nobody left to throw to.
-      if (interruption.isAsked()) note.accept(e.getMessage() + "; " + REST);
-      else throw CommandFailure.of(e).withContext("not all keys could be deleted: ", REST);
+      // During shutdown, a thrown exception would not be reported.
+      if (shutdown.isRequested()) note.accept(e.getMessage() + "; " + CLEANUP_HINT);
+      else throw CommandFailure.of(e).withContext("could not delete all keys: ", CLEANUP_HINT);
     }
   }
 
   private void delete() {
-    for (var from = 0; from < keys.count(); from += CHUNK) {
-      if (interruption.isOverdue()) {
-        note.accept("there was no time to delete all keys; " + REST);
+    for (var from = 0; from < keys.count(); from += DELETE_BATCH_SIZE) {
+      if (shutdown.isOverdue()) {
+        note.accept("timed out deleting the keys; " + CLEANUP_HINT);
         return;
       }
-      var _ = kv.deleteRange(key(from), key(Math.min(from + CHUNK, keys.count())));
+      var _ = kv.deleteRange(key(from), key(Math.min(from + DELETE_BATCH_SIZE, keys.count())));
     }
   }
 }

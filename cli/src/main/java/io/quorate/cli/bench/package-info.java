@@ -1,16 +1,16 @@
 /**
- * {@code quorate bench}: puts a running cluster under load and measures what clients get.
+ * Implements {@code quorate bench}, which measures the throughput and latency of a running cluster.
  *
- * <p>{@link io.quorate.harness.load} is the generator and knows no store; here are the verbs, and
- * what is Quorate's: clients, keys, interruption.
+ * <p>The store-independent load generator is in {@link io.quorate.harness.load}. This package adds
+ * the commands, the Quorate clients, key management and shutdown handling.
  *
- * <p>The path of a run ({@code BenchRun}): look whether the keys are there ({@code StoredKeys}) ·
- * load them, if gets are wanted and they are not · warm up and measure · print · delete the keys,
- * unless they were there before or are to be kept.
+ * <p>{@code BenchRun} checks whether the keys exist ({@code StoredKeys}) and loads them if the
+ * workload reads and they are missing. It then warms up, measures and prints the results. Finally
+ * it deletes the keys, unless they existed before or {@code --keep} was given.
  *
- * <p>Threads: the verb's own, which looks once a second; one per client, on which replies arrive,
- * are recorded and answered with the next operation; the pace of an open loop; and the JVM's
- * shutdown hook, through which Ctrl-C comes ({@code ShutdownHandler}).
+ * <p>The command's thread takes a sample once a second. Each client has one thread that receives
+ * responses, records them and sends the next operations. An open loop adds a pacing thread, and
+ * Ctrl-C arrives on the JVM shutdown hook ({@code ShutdownHandler}).
  */
 @NullMarked
 package io.quorate.cli.bench;

@@ -9,16 +9,19 @@ import io.quorate.json.Json;
 import java.util.Arrays;
 import picocli.CommandLine.Command;
 
-/** {@code quorate drill}: breaks something on purpose and measures what clients see of it. */
+/**
+ * Groups the {@code quorate drill} commands, which inject faults and measure their effect on
+ * clients.
+ */
 @Command(
     name = "drill",
-    description = "Breaks something on purpose, undoes it, and measures what clients see of it.",
+    description = "Injects a fault, reverts it, and measures the effect on clients.",
     subcommands = {DrillCommand.ListDrills.class, DrillRunCommand.class})
 public final class DrillCommand extends CommandGroup {
 
   @Command(
       name = "list",
-      description = "Lists the drills.",
+      description = "Lists the available drills.",
       footer = {"", "Example:", "  quorate drill list"})
   static final class ListDrills extends Subcommand {
     @Override
@@ -27,7 +30,7 @@ public final class DrillCommand extends CommandGroup {
         output().document(Arrays.stream(Drill.values()).map(ListDrills::json).toList());
         return ExitCode.OK;
       }
-      var table = new Table("DRILL", "WORKS ON", "WHAT HAPPENS");
+      var table = new Table("DRILL", "WORKS ON", "DESCRIPTION");
       for (var drill : Drill.values()) {
         table.row(drill, drill.needsHost() ? "local clusters" : "any cluster", drill.description());
       }

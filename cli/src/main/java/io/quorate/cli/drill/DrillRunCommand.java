@@ -31,14 +31,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate drill run NAME}. */
+/** Implements {@code quorate drill run}, which runs one drill and prints its report. */
 @Command(
     name = "run",
     description = {
-      "Runs a drill under load, undoes the fault, and reports what clients saw.",
-      "Refused (exit code 5) when the cluster could not survive it: all voters must be there.",
-      "The fault is undone and the drill's keys are deleted however it ends, also by Ctrl-C.",
-      "Exit code 0: passed; 1: failed."
+      "Injects a fault under load, reverts it, and reports the effect on clients.",
+      "The drill runs only if all voters are healthy and the cluster can tolerate the fault.",
+      "The fault is always reverted and the drill's keys are deleted, even after Ctrl-C.",
+      "Exit codes: 0 if the drill passed, 1 if it failed, 5 if a safety check rejected it."
     },
     footer = {
       "",
@@ -48,34 +48,39 @@ import picocli.CommandLine.Parameters;
       "  quorate drill run step-down --endpoints db1:7400,db2:7400 -o json"
     })
 final class DrillRunCommand extends Subcommand {
-  /** The default deadline of a call: beyond, an application with default settings sees failures. */
+  /**
+   * The default for {@code --max-gap}. It equals the client's default timeout, so a longer gap
+   * causes errors in an application with default settings.
+   */
   private static final Duration DEFAULT_MAX_GAP = Duration.ofSeconds(5);
 
-  private static final int SEEDS = 1_000_000;
+  private static final int SEED_BOUND = 1_000_000;
 
   @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
-  @Parameters(paramLabel = "NAME", description = "The drill; `quorate drill list` shows them.")
+  @Parameters(
+      paramLabel = "NAME",
+      description = "Name of the drill, as shown by `quorate drill list`.")
   private String name = "";
 
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "An earlier run's seed, to repeat its random choices.")
+      description = "Random seed. Use the seed of an earlier run to repeat its random choices.")
   private @Nullable Long seed;
 
   @Option(
       names = "--report",
       paramLabel = "FILE",
-      description = "Writes the report there too: a page (.html) or JSON (.json).")
+      description = "Also writes the report to this file, as HTML (.html) or JSON (.json).")
   private @Nullable Path report;
 
   @Option(
       names = "--history",
       paramLabel = "FILE",
       description =
-          "Where the load's calls are recorded; a new file beside the report, or in the working"
-              + " directory, unless given.")
+          "New file in which to record the history of client operations (default: a file next to"
+              + " the report, or in the working directory).")
   private @Nullable Path history;
 
   @Option(
@@ -83,8 +88,8 @@ final class DrillRunCommand extends Subcommand {
       converter = Durations.class,
       paramLabel = "DURATION",
       description =
-          "The longest time without an acknowledged write that passes; 5s unless given, the default"
-              + " deadline of a call.")
+          "Fails the drill if no write is acknowledged for longer than this (default: 5s, the"
+              + " default client timeout).")
   private Duration maxGap = DEFAULT_MAX_GAP;
 
   @Override
@@ -95,28 +100,29 @@ final class DrillRunCommand extends Subcommand {
                 () -> {
                   var known = Drill.names(Arrays.stream(Drill.values()));
                   return usage(
-                      "there is no drill '%s'%s\nThere are: %s"
+                      "unknown drill '%s'%s\nAvailable drills: %s"
                           .formatted(
                               name, Suggestions.hint(name, known), String.join(", ", known)));
                 });
     var file = reportFile();
-    var record = historyFile(drill);
-    var found = DrillRun.of(order(drill, record));
-    if (file.isPresent()) file.get().write(found);
+    var historyPath = historyFile(drill);
+    var result = DrillRun.of(config(drill, historyPath));
+    if (file.isPresent()) file.get().write(result);
     if (output().json()) {
-      output().document(ReportJson.of(found));
+      output().document(ReportJson.of(result));
     } else {
-      output().text(ReportText.of(found));
+      output().text(ReportText.of(result));
       if (report != null) output().note("report written to " + report);
     }
-    return found.passed() ? ExitCode.OK : ExitCode.FAILED;
+    return result.passed() ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private Optional<ReportFile> reportFile() {
     if (report == null) return Optional.empty();
     var file = ReportFile.of(report);
     if (file.isEmpty()) {
-      throw usage("a report is FILE.html or FILE.json in a folder that exists; found " + report);
+      throw usage(
+          "--report must be a .html or .json file in an existing directory; found " + report);
     }
     return file;
   }
@@ -124,10 +130,11 @@ final class DrillRunCommand extends Subcommand {
   private Path historyFile(Drill drill) {
     var file = history != null ? history : defaultHistory(drill);
     var absolute = file.toAbsolutePath().normalize();
-    if (Files.exists(absolute)) throw usage(file + " exists; a history needs a file of its own");
-    var folder = absolute.getParent();
-    if (folder == null || !Files.isDirectory(folder)) {
-      throw usage("there is no folder for " + file);
+    if (Files.exists(absolute))
+      throw usage(file + " already exists; use --history to choose a new file");
+    var directory = absolute.getParent();
+    if (directory == null || !Files.isDirectory(directory)) {
+      throw usage("the parent directory of " + file + " does not exist");
     }
     return absolute;
   }
@@ -140,41 +147,41 @@ final class DrillRunCommand extends Subcommand {
     return Path.of("drill-%s-%s.jsonl".formatted(drill, time));
   }
 
-  private DrillRun.Order order(Drill drill, Path record) throws IOException {
+  private DrillRun.Config config(Drill drill, Path historyPath) throws IOException {
     var local = LocalCluster.find(data.path(), terminal().environment());
     var given = root().explicitEndpoints();
-    var host = local.filter(cluster -> given.isEmpty() || isMeant(cluster, given.get()));
-    if (drill.needsHost() && host.isEmpty()) throw noHost(drill, local, given);
-    var files = new ArrayList<>(List.of(record));
+    var host = local.filter(cluster -> given.isEmpty() || ownsEndpoints(cluster, given.get()));
+    if (drill.needsHost() && host.isEmpty()) throw localClusterRequired(drill, local, given);
+    var files = new ArrayList<>(List.of(historyPath));
     if (report != null) files.add(report.toAbsolutePath().normalize());
-    return new DrillRun.Order(
+    return new DrillRun.Config(
         drill,
         drill::plan,
-        seed != null ? seed : new Random().nextInt(SEEDS),
+        seed != null ? seed : new Random().nextInt(SEED_BOUND),
         maxGap,
         root().timeout(),
         given.or(() -> host.map(LocalCluster::endpoints)).orElseGet(root()::endpoints),
         host,
-        record,
+        historyPath,
         files,
         output()::note);
   }
 
-  private static boolean isMeant(LocalCluster cluster, List<String> endpoints) {
+  private static boolean ownsEndpoints(LocalCluster cluster, List<String> endpoints) {
     return cluster.endpoints().containsAll(endpoints);
   }
 
-  private CommandFailure noHost(
+  private CommandFailure localClusterRequired(
       Drill drill, Optional<LocalCluster> local, Optional<List<String>> given) {
-    var why =
+    var reason =
         local.isEmpty()
-            ? "there is none in " + data.path() + " (--data names another folder)"
-            : "the endpoints %s are not those of the one in %s"
+            ? "there is none in " + data.path() + " (use --data to specify another directory)"
+            : "the endpoints %s do not belong to the local cluster in %s"
                 .formatted(String.join(",", given.orElse(List.of())), data.path());
     return CommandFailure.of(
         ExitCode.REFUSED,
         "REFUSED",
-        "%s works on the processes of a local cluster, as `quorate up` starts it: %s. Without access to the machine work: %s"
-            .formatted(drill, why, String.join(", ", Drill.withoutHost())));
+        "%s requires a local cluster started with `quorate up`, but %s. Drills that work on any cluster: %s"
+            .formatted(drill, reason, String.join(", ", Drill.withoutHost())));
   }
 }

@@ -21,15 +21,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code quorate history check}. */
+/** Implements {@code quorate history check}, which runs all checkers on a recorded history. */
 @Command(
     name = "check",
     description = {
-      "Checks whether recorded operations keep the promises: linearizable keys, sessions, stale"
-          + " reads,",
-      "counters, bank totals, serializable transactions of lists, locks, scans, change feeds.",
-      "Several files are one history: their times must come from one clock.",
-      "Exit code 0: all kept; 1: one was broken; 2: not a history; 4: could not be decided."
+      "Checks a recorded history for consistency violations: linearizability, session guarantees,",
+      "bounded staleness, counters, bank totals, list-append transactions, locks, scans and change"
+          + " feeds.",
+      "Multiple files are merged into one history; their timestamps must come from the same clock.",
+      "Exit codes: 0 valid; 1 violation found; 2 malformed history; 4 result unknown."
     },
     footer = {
       "",
@@ -41,31 +41,31 @@ final class HistoryCheck extends Subcommand {
   @Parameters(
       arity = "1..*",
       paramLabel = "FILE",
-      description = "One JSON object per line; - is standard input.")
+      description = "History file with one JSON object per line, or - for standard input.")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--initial",
       paramLabel = "absent|unknown",
-      description = "Keys before the first operation: absent (default), or unknown.")
+      description = "State of the keys before the first operation: absent (default) or unknown.")
   private InitialState initial = InitialState.ABSENT;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Most violations to print (default: 20).")
+      description = "Maximum number of violations to print (default: 20).")
   private int limit = 20;
 
   @Override
   public Integer call() throws IOException {
     var history = read();
-    var reports = Checker.all(initial).stream().map(each -> each.check(history)).toList();
-    var violations = reports.stream().flatMap(each -> each.violations().stream()).toList();
-    var unknowns = reports.stream().flatMap(each -> each.unknowns().stream()).toList();
+    var results = Checker.all(initial).stream().map(each -> each.check(history)).toList();
+    var violations = results.stream().flatMap(each -> each.violations().stream()).toList();
+    var unknowns = results.stream().flatMap(each -> each.unknowns().stream()).toList();
     if (output().json()) {
-      output().document(json(history, reports, violations, unknowns));
+      output().document(json(history, results, violations, unknowns));
     } else {
-      text(history, reports, violations, unknowns);
+      printText(history, results, violations, unknowns);
     }
     if (!violations.isEmpty()) return ExitCode.FAILED;
     return unknowns.isEmpty() ? ExitCode.OK : ExitCode.UNKNOWN;
@@ -81,17 +81,19 @@ final class HistoryCheck extends Subcommand {
           HistoryReader.read(Path.of(file), operations::add);
         }
       }
-    } catch (MalformedHistoryException wrong) {
-      throw CommandFailure.of(
-          ExitCode.USAGE, "MALFORMED_HISTORY", String.valueOf(wrong.getMessage()));
+    } catch (MalformedHistoryException e) {
+      throw CommandFailure.of(ExitCode.USAGE, "MALFORMED_HISTORY", String.valueOf(e.getMessage()));
     }
     return History.of(operations);
   }
 
-  /** An unknown is not linearizable: it is not known to be. */
+  /**
+   * Builds the JSON report. An undecided history is reported with {@code linearizable} set to
+   * false.
+   */
   private static Json.Fields json(
       History history,
-      List<CheckResult> reports,
+      List<CheckResult> results,
       List<Violation> violations,
       List<String> unknowns) {
     return Json.fields()
@@ -101,7 +103,7 @@ final class HistoryCheck extends Subcommand {
         .add("unknown", unknowns)
         .add(
             "checks",
-            reports.stream()
+            results.stream()
                 .filter(each -> each.operations() > 0)
                 .map(
                     each ->
@@ -117,7 +119,7 @@ final class HistoryCheck extends Subcommand {
     return Json.fields()
         .add("kind", violation.kind())
         .add("key", violation.key())
-        .add("why", violation.why())
+        .add("why", violation.explanation())
         .add("operations", violation.operations().stream().map(HistoryCheck::json).toList());
   }
 
@@ -134,9 +136,9 @@ final class HistoryCheck extends Subcommand {
         .add("returned", operation.returnedAt() == Long.MAX_VALUE ? null : operation.returnedAt());
   }
 
-  private void text(
+  private void printText(
       History history,
-      List<CheckResult> reports,
+      List<CheckResult> results,
       List<Violation> violations,
       List<String> unknowns) {
     for (var violation : violations.subList(0, Math.min(limit, violations.size()))) {
@@ -145,15 +147,17 @@ final class HistoryCheck extends Subcommand {
           .line(
               "VIOLATION %s%s\n  %s"
                   .formatted(
-                      violation.kind(), key == null ? "" : " of key " + key, violation.why()));
-      violation.operations().forEach(each -> output().line("    " + place(each)));
+                      violation.kind(),
+                      key == null ? "" : " of key " + key,
+                      violation.explanation()));
+      violation.operations().forEach(each -> output().line("    " + location(each)));
     }
     if (violations.size() > limit) {
       output().line("... and %,d more".formatted(violations.size() - limit));
     }
     unknowns.forEach(each -> output().line("UNKNOWN " + each));
-    var looked =
-        reports.stream()
+    var checked =
+        results.stream()
             .filter(each -> each.operations() > 0)
             .map(each -> each.checker() + " " + "%,d".formatted(each.operations()))
             .toList();
@@ -163,9 +167,7 @@ final class HistoryCheck extends Subcommand {
                 .formatted(
                     verdict(violations, unknowns),
                     history.operations().size(),
-                    looked.isEmpty()
-                        ? "nothing that a checker understands"
-                        : String.join(", ", looked)));
+                    checked.isEmpty() ? "no checker applies" : String.join(", ", checked)));
   }
 
   private static String verdict(List<Violation> violations, List<String> unknowns) {
@@ -173,7 +175,7 @@ final class HistoryCheck extends Subcommand {
     return unknowns.isEmpty() ? "linearizable" : "UNKNOWN";
   }
 
-  private static String place(Operation operation) {
+  private static String location(Operation operation) {
     var returned =
         operation.returnedAt() == Long.MAX_VALUE ? "never" : "at " + operation.returnedAt();
     return "%s, line %d: %s, invoked at %d, returned %s"

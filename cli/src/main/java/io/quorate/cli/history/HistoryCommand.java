@@ -3,9 +3,9 @@ package io.quorate.cli.history;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code quorate history}: what programs recorded of their operations. */
+/** The {@code quorate history} command group, which works with recorded operation histories. */
 @Command(
     name = "history",
-    description = "Checks what programs recorded of their operations.",
+    description = "Checks operation histories recorded by applications.",
     subcommands = HistoryCheck.class)
 public final class HistoryCommand extends CommandGroup {}

@@ -1,6 +1,7 @@
 /**
- * {@code quorate history}: checks what programs, drills and chaos tests recorded. Talks to no
- * cluster; the checkers are those of {@link io.quorate.checker}.
+ * Implements {@code quorate history}, which checks histories recorded by applications, drills and
+ * chaos tests. The command does not connect to a cluster. The checkers are in {@link
+ * io.quorate.checker}.
  */
 @NullMarked
 package io.quorate.cli.history;

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records what a JVM needs for everyday commands, while the build makes their AOT cache. The
- * arguments are the options of that JVM, which runs the commands and nothing else: everything in
- * the cache is loaded by each of them. Their cluster, of one node, has processes of its own.
+ * Records the AOT cache for common CLI commands during the build. The arguments are the options of
+ * the JVM to record. That JVM runs only the commands, because every command later loads the entire
+ * cache; the single-node cluster that they use runs in a separate process.
  */
 public final class CommandTraining {
   private static final List<String> COMMANDS =
@@ -26,21 +26,21 @@ public final class CommandTraining {
   private CommandTraining() {}
 
   public static void main(String[] options) throws Exception {
-    var folder = Files.createTempDirectory("quorate-commands");
+    var directory = Files.createTempDirectory("quorate-commands");
     var code = ExitCode.FAILED;
     try {
       var port = Ports.block();
       var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
-      var cluster = LocalCluster.create(folder.resolve("c"), 1, 0, port, settings, Map.of());
+      var cluster = LocalCluster.create(directory.resolve("c"), 1, 0, port, settings, Map.of());
       try {
         cluster.up(Duration.ofSeconds(60));
-        AotCache.seal(Path.of(System.getProperty("java.class.path")), "commands.aot");
+        AotCache.writeChecksums(Path.of(System.getProperty("java.class.path")), "commands.aot");
         code = record(options, cluster.endpoints().getFirst());
       } finally {
         var _ = cluster.stop(cluster.nodes(), Duration.ofSeconds(10));
       }
     } finally {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
     }
     System.exit(code);
   }
@@ -55,7 +55,7 @@ public final class CommandTraining {
     return new ProcessBuilder(command).inheritIO().start().waitFor();
   }
 
-  /** The process that is recorded. */
+  /** The entry point of the JVM whose class loading is recorded. */
   static final class Recorded {
     private Recorded() {}
 

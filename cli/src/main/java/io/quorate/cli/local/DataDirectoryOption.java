@@ -3,21 +3,21 @@ package io.quorate.cli.local;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
-/** The option that says which local cluster is meant. */
+/** The {@code --data} option, which selects a local cluster by its directory. */
 public final class DataDirectoryOption {
   private static final Path DEFAULT = Path.of(".quorate");
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "The local cluster's folder (default: .quorate in the working directory).")
-  private Path folder = DEFAULT;
+      description = "Directory of the local cluster (default: .quorate in the working directory).")
+  private Path directory = DEFAULT;
 
   public boolean isDefault() {
-    return folder.equals(DEFAULT);
+    return directory.equals(DEFAULT);
   }
 
   public Path path() {
-    return folder.toAbsolutePath().normalize();
+    return directory.toAbsolutePath().normalize();
   }
 }

@@ -10,39 +10,45 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate down}. */
+/**
+ * Implements {@code quorate down}, which stops a local cluster and optionally deletes its files.
+ */
 @Command(
     name = "down",
     description =
-        "Stops the local cluster: SIGTERM to all, SIGKILL for those that are still there after the"
-            + " grace.",
+        "Stops the local cluster. Sends SIGTERM to all nodes, then SIGKILL to any that are still"
+            + " running after the grace period.",
     footer = {"", "Example:", "  quorate down --wipe"})
 public final class DownCommand extends Subcommand {
   @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
-  @Option(names = "--wipe", description = "Deletes the nodes' data, configuration and logs too.")
+  @Option(
+      names = "--wipe",
+      description = "Also deletes the data, configuration and logs of all nodes.")
   private boolean wipe;
 
   @Option(
       names = "--grace",
       converter = Durations.class,
       paramLabel = "DURATION",
-      description = "How long a node may take to stop by itself (default: 10s).")
+      description = "Time to wait for a graceful shutdown before sending SIGKILL (default: 10s).")
   private Duration grace = Duration.ofSeconds(10);
 
   @Override
   public Integer call() throws Exception {
     var cluster = LocalCluster.open(data.path(), terminal().environment());
-    var ends = cluster.stop(cluster.file().nodes(), grace);
+    var outcomes = cluster.stop(cluster.file().nodes(), grace);
     if (wipe) cluster.wipe();
     if (output().json()) {
       var nodes =
-          ends.entrySet().stream()
-              .map(end -> Json.fields().add("node", end.getKey()).add("end", end.getValue()))
+          outcomes.entrySet().stream()
+              .map(
+                  outcome ->
+                      Json.fields().add("node", outcome.getKey()).add("end", outcome.getValue()))
               .toList();
       output().document(Json.fields().add("nodes", nodes).add("wiped", wipe));
     } else {
-      ends.forEach((node, end) -> output().line(node + " " + end));
+      outcomes.forEach((node, outcome) -> output().line(node + " " + outcome));
       if (wipe) output().line("wiped " + data.path());
     }
     return ExitCode.OK;

@@ -5,10 +5,10 @@ import io.quorate.harness.local.LocalNode;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code quorate kill NODE}. */
+/** Implements {@code quorate kill}, which kills a local node with SIGKILL. */
 @Command(
     name = "kill",
-    description = "Ends a local node at once, as a power cut would (SIGKILL).",
+    description = "Kills a local node (SIGKILL) to simulate a crash.",
     footer = {"", "Example:", "  quorate kill n2"})
 public final class KillCommand extends NodeSubcommand {
   @Override

@@ -8,14 +8,14 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** A verb that does one thing to the process of one local node. */
+/** The base class of the commands that act on the process of one local node. */
 abstract class NodeSubcommand extends Subcommand {
   @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
-  @Parameters(paramLabel = "NODE", description = "The node's name: n1, n2, …")
+  @Parameters(paramLabel = "NODE", description = "Name of the node, such as n1.")
   private String name = "";
 
-  /** Does it, and answers the state that the node is in afterwards. */
+  /** Performs the command's action and returns the resulting state of the node. */
   abstract String act(LocalCluster cluster, LocalNode node) throws Exception;
 
   @Override

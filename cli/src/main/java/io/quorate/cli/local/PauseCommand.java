@@ -6,10 +6,11 @@ import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code quorate pause NODE}. */
+/** Implements {@code quorate pause}, which suspends a local node with SIGSTOP. */
 @Command(
     name = "pause",
-    description = "Freezes a local node (SIGSTOP); its connections stay open and nothing answers.",
+    description =
+        "Pauses a local node (SIGSTOP). Its connections stay open, but it stops responding.",
     footer = {"", "Example:", "  quorate pause n2"})
 public final class PauseCommand extends NodeSubcommand {
   @Override

@@ -6,7 +6,7 @@ import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code quorate resume NODE}. */
+/** Implements {@code quorate resume}, which resumes a paused local node with SIGCONT. */
 @Command(
     name = "resume",
     description = "Resumes a paused local node (SIGCONT).",

@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 
-/** {@code quorate start NODE}. */
+/** Implements {@code quorate start}, which restarts a stopped local node. */
 @Command(
     name = "start",
     description =
-        "Starts a local node again and waits until it answers and nothing keeps it from starting"
-            + " (--timeout, default 30s).",
+        "Starts a stopped local node and waits until it responds and has passed its startup checks."
+            + " The default --timeout is 30s.",
     footer = {"", "Example:", "  quorate start n2"})
 public final class StartCommand extends NodeSubcommand {
   @Override

@@ -30,25 +30,31 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code quorate up}. */
+/** Implements {@code quorate up}, which creates a local cluster or restarts its stopped nodes. */
 @Command(
     name = "up",
     description = {
-      "Starts a local cluster of real background processes and waits until it takes writes.",
-      "Node i listens on base+10(i-1): gRPC +0, Raft +1, HTTP +2.",
-      "A second up on the same folder starts what is down. --timeout is 60s by default."
+      "Starts a local cluster as background processes and waits until it accepts writes.",
+      "Each node uses three consecutive ports (gRPC, Raft, HTTP). Node n1 starts at the base port,"
+          + " n2 at the base port + 10, and so on.",
+      "If the cluster already exists, starts any stopped nodes. The default --timeout is 60s."
     },
     footer = {"", "Example:", "  quorate up --nodes 3 --learners 1"})
 public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
   private static final int DEFAULT_NODES = 3;
   private static final int DEFAULT_BASE_PORT = 7400;
-  private static final int MOST_NODES = 31;
-  private static final Pattern OWN =
+  private static final int MAX_NODES = 31;
+
+  /** Matches the settings that have a different value on each node. */
+  private static final Pattern PER_NODE_SETTINGS =
       Pattern.compile("node\\.(name|data_dir|intended)|listen\\..*port");
 
-  /** A node that lost its disk would found a cluster of its own, were its members others. */
-  private static final Pattern SHAPE =
+  /**
+   * Matches the settings derived from the topology. If they were overridden, a node that lost its
+   * data could bootstrap a separate cluster.
+   */
+  private static final Pattern TOPOLOGY_SETTINGS =
       Pattern.compile("members|replication\\.(role|primary_address)");
 
   private static final String CLUSTER = "cluster";
@@ -59,20 +65,22 @@ public final class UpCommand extends Subcommand {
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "Voters (default: 3); with a primary, it and its replicas.")
+      description =
+          "Number of voters (default: 3). In primary-replica mode, the number of nodes including"
+              + " the primary.")
   private @Nullable Integer nodes;
 
   @Option(
       names = "--learners",
       paramLabel = "N",
-      description = "Members without a vote (default: none).")
+      description = "Number of non-voting members (default: 0).")
   private @Nullable Integer learners;
 
   @Option(
       names = "--witness",
       description = {
-        "One node more, which votes and keeps no data: with it one of two nodes takes over by",
-        "itself when the other one fails. Sets replication.auto_failover=true."
+        "Adds a witness, a node that votes but stores no data, so that a cluster with two data"
+            + " nodes can fail over automatically. Sets replication.auto_failover=true."
       })
   private boolean witness;
 
@@ -80,35 +88,38 @@ public final class UpCommand extends Subcommand {
       names = "--mode",
       paramLabel = "MODE",
       description = {
-        "consensus (default): the voters decide by majority. primary-replica: n1 is the primary,",
-        "and a write waits for one replica; --set replication.mode=async or sync for none or more,",
-        "--set replication.auto_failover=true for replicas that take over by themselves."
+        "Replication mode: consensus (default) or primary-replica.",
+        "In consensus mode, a write needs a majority of the voters. In primary-replica mode, n1 is"
+            + " the primary and a write waits for one replica.",
+        "Use --set replication.mode=async or sync to wait for no replicas or for more, and --set"
+            + " replication.auto_failover=true to enable automatic failover."
       })
   private @Nullable String mode;
 
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      description = "First port of n1 (default: 7400). A cluster that is down may get another.")
+      description =
+          "First port of n1 (default: 7400). Can be changed while the cluster is stopped.")
   private @Nullable Integer basePort;
 
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
       description =
-          "A configuration key for all nodes; may be repeated. Running nodes take it at their next"
-              + " start.")
+          "Sets a configuration key on all nodes. May be repeated. Running nodes apply the change"
+              + " when they restart.")
   private Map<String, String> settings = new TreeMap<>();
 
   @Option(
       names = "--unset",
       paramLabel = "KEY",
-      description = "Takes back what --set has set; may be repeated.")
+      description = "Removes a setting made with --set. May be repeated.")
   private List<String> unset = new ArrayList<>();
 
   @Option(
       names = "--restore",
-      paramLabel = "PLACE",
+      paramLabel = "REPOSITORY",
       description =
           "Starts the new cluster from the latest backup on the repository's current timeline.")
   private @Nullable String restore;
@@ -116,37 +127,37 @@ public final class UpCommand extends Subcommand {
   @Option(
       names = "--key-file",
       paramLabel = "FILE",
-      description = "The key of an encrypted backup.")
+      description = "File that contains the key for an encrypted backup.")
   private @Nullable Path keyFile;
 
   @Override
   public Integer call() throws Exception {
     if (mode != null && !MODES.contains(mode))
-      throw usage("--mode is one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
+      throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
-    var known = ClusterFile.load(data.path());
-    if (restore != null && known.isPresent()) {
+    var existing = ClusterFile.load(data.path());
+    if (restore != null && existing.isPresent()) {
       throw usage(
-          "--restore begins a new cluster, and %s has one; --data DIR names another folder"
+          "--restore creates a new cluster, but %s already contains one; use --data DIR to choose another directory"
               .formatted(data.path()));
     }
-    var file = known.isPresent() ? again(known.get()) : anew();
-    var moved = known.filter(before -> before.basePort() != file.basePort()).isPresent();
+    var file = existing.isPresent() ? reconfigure(existing.get()) : newCluster();
+    var moved = existing.filter(before -> before.basePort() != file.basePort()).isPresent();
     var changed = moved || !settings.isEmpty() || !unset.isEmpty();
     if (changed) NodeConfigFile.check(file, terminal().environment());
     var cluster = new LocalCluster(terminal().environment(), file);
-    cluster.requireFreePorts(cluster.down());
+    cluster.requireFreePorts(cluster.stoppedNodes());
     if (restore != null) restore(cluster, restore);
-    if (known.isEmpty() || changed) cluster.writeConfigs();
+    if (existing.isEmpty() || changed) cluster.writeConfigs();
     cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
     report(cluster, Duration.ofNanos(System.nanoTime() - startedAt));
     return ExitCode.OK;
   }
 
-  private void restore(LocalCluster cluster, String place) throws IOException {
+  private void restore(LocalCluster cluster, String repository) throws IOException {
     try (var progress = new BackupProgress(terminal())) {
-      var backups = BackupStore.open(place, keyFile, progress);
+      var backups = BackupStore.open(repository, keyFile, progress);
       var backup = BackupSelector.latest(backups, output());
       new RestoreJob(backups, backup)
           .into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
@@ -161,78 +172,85 @@ public final class UpCommand extends Subcommand {
     }
   }
 
-  /** What differs from node to node cannot be set for all. */
+  /** Rejects a setting that is specific to one node or derived from the topology. */
   private void requireShared(String key) {
-    if (OWN.matcher(key).matches())
-      throw usage("--set is for all nodes, and each has a " + key + " of its own");
-    if (SHAPE.matcher(key).matches())
+    if (PER_NODE_SETTINGS.matcher(key).matches())
+      throw usage("--set applies to all nodes, but " + key + " must be different on each node");
+    if (TOPOLOGY_SETTINGS.matcher(key).matches())
       throw usage(
           key
-              + " follows from the nodes that up starts; to change them see `quorate node --help`,"
-              + " and runbooks.md for nodes on other machines");
+              + " is derived from the nodes of the local cluster and cannot be set; to change the"
+              + " membership, see `quorate node --help`, or runbooks.md for nodes on other"
+              + " machines");
   }
 
-  private ClusterFile anew() {
+  private ClusterFile newCluster() {
     requireKnown(Set.of());
-    var asked = nodes == null ? DEFAULT_NODES : nodes;
+    var requested = nodes == null ? DEFAULT_NODES : nodes;
     if (witness) settings.put("replication.auto_failover", "true");
-    var others = learners == null ? 0 : learners;
-    var voters = asked;
+    var nonVoters = learners == null ? 0 : learners;
+    var voters = requested;
     if (ClusterFile.PRIMARY_REPLICA.equals(mode)
         || !settings.getOrDefault(ClusterFile.MODE, "consensus").equals("consensus")) {
       settings.putIfAbsent(ClusterFile.MODE, "semi-sync");
       if (!settings.getOrDefault("replication.auto_failover", "false").equals("true")) {
-        voters = Math.min(1, asked);
-        others += asked - voters;
+        voters = Math.min(1, requested);
+        nonVoters += requested - voters;
       }
     }
     var port = basePort == null ? DEFAULT_BASE_PORT : basePort;
-    if (voters < 1 || others < 0 || voters + others > MOST_NODES) {
+    if (voters < 1 || nonVoters < 0 || voters + nonVoters > MAX_NODES) {
       throw usage(
-          "a local cluster has 1 to "
-              + MOST_NODES
-              + " nodes; asked for "
+          "a local cluster must have 1 to "
+              + MAX_NODES
+              + " nodes; requested "
               + voters
               + " voters and "
-              + others
+              + nonVoters
               + " learners");
     }
-    requireQuorum(asked, voters + others - 1);
-    var file = ClusterFile.of(data.path(), voters, others, port, settings);
-    return requireRoom(witness ? file.plus(IntendedRole.WITNESS) : file);
+    requireQuorum(requested, voters + nonVoters - 1);
+    var file = ClusterFile.of(data.path(), voters, nonVoters, port, settings);
+    return requireValidPorts(witness ? file.withAddedNode(IntendedRole.WITNESS) : file);
   }
 
-  /** A witness has no data, so no write waits for it. */
-  private void requireQuorum(int asked, int replicas) {
+  /**
+   * Rejects a sync quorum that exceeds the number of replicas. A witness stores no data and does
+   * not count as a replica.
+   */
+  private void requireQuorum(int requested, int replicas) {
     var quorum = settings.getOrDefault("replication.sync_quorum", "1");
     if ("sync".equals(settings.get(ClusterFile.MODE))
-        && quorum.matches("[0-9]{1,2}") // else the configuration says what is wrong
+        && quorum.matches("[0-9]{1,2}") // other values fail config validation
         && Integer.parseInt(quorum) > replicas) {
       throw usage(
-          "replication.sync_quorum %s wants each write on %s replicas with data besides the leader, and there would be %d%s: lower it, or ask for --nodes %d"
+          "replication.sync_quorum %s requires %s data replicas in addition to the leader, but the cluster would have %d%s; lower it, or use --nodes %d"
               .formatted(
                   quorum,
                   quorum,
                   replicas,
-                  witness ? " (a witness is none)" : "",
-                  asked + Integer.parseInt(quorum) - replicas));
+                  witness ? " (a witness does not count)" : "",
+                  requested + Integer.parseInt(quorum) - replicas));
     }
   }
 
-  private ClusterFile requireRoom(ClusterFile file) {
+  private ClusterFile requireValidPorts(ClusterFile file) {
     if (file.basePort() < 1 || file.lastPort() > 65_535)
-      throw usage("no room for the nodes' ports from --base-port " + file.basePort() + " on");
+      throw usage(
+          "--base-port "
+              + file.basePort()
+              + " is out of range; the ports of all nodes must be between 1 and 65535");
     return file;
   }
 
   /**
-   * What exists keeps its shape: changing it is the cluster's own affair ({@code node add}), not
-   * that of its processes.
+   * Applies the options to an existing cluster. They must not change its topology, because
+   * membership changes go through the cluster itself ({@code node add}).
    */
-  private ClusterFile again(ClusterFile file) {
+  private ClusterFile reconfigure(ClusterFile file) {
     if (mode != null && !mode.equals(file.mode())) {
       throw usage(
-          "the cluster in %s replicates by %s, which up cannot change"
+          "the cluster in %s uses %s mode, which `up` cannot change"
               .formatted(data.path(), file.mode()));
     }
     var primary = file.mode().equals(ClusterFile.PRIMARY_REPLICA);
@@ -240,49 +258,52 @@ public final class UpCommand extends Subcommand {
     requireSame("--witness", witness ? 1 : null, file.witnesses());
     requireSame("--learners", learners, file.learners());
     requireKnown(file.settings().keySet());
-    var next = moved(file).withSettings(settings, unset);
-    requireLikeData(CLUSTER, file.name(), next.name());
-    requireLikeData(ClusterFile.MODE, file.mode(), next.mode());
+    var next = applyBasePort(file).withSettings(settings, unset);
+    requireUnchanged(CLUSTER, file.name(), next.name());
+    requireUnchanged(ClusterFile.MODE, file.mode(), next.mode());
     return next;
   }
 
-  private void requireLikeData(String key, String before, String now) {
+  private void requireUnchanged(String key, String before, String now) {
     if (!before.equals(now)) {
       throw usage(
-          "the data in %s is of %s \"%s\", which a setting cannot change to \"%s\""
+          "the data in %s was created with %s \"%s\", which a setting cannot change to \"%s\""
               .formatted(data.path(), key, before, now));
     }
   }
 
-  /** All nodes are told of all new ports, so that they find one another. */
-  private ClusterFile moved(ClusterFile file) {
+  /**
+   * Applies {@code --base-port}. All nodes must be stopped, so that each one restarts with the new
+   * ports of its peers.
+   */
+  private ClusterFile applyBasePort(ClusterFile file) {
     if (basePort == null || basePort == file.basePort()) return file;
     if (file.nodes().stream().anyMatch(node -> NodeProcess.find(node).isPresent())) {
       throw usage(
-          "the cluster in %s runs on ports from %d on; `quorate down --data %s` first"
+          "the cluster in %s is running with base port %d; stop it with `quorate down --data %s` first"
               .formatted(data.path(), file.basePort(), data.path()));
     }
-    return requireRoom(file.at(basePort));
+    return requireValidPorts(file.withBasePort(basePort));
   }
 
   private void requireKnown(Set<String> set) {
     for (var key : unset) {
       if (set.contains(key)) continue;
       throw usage(
-          "--unset %s: it is not set; set are: %s"
+          "cannot unset %s because it is not set; current settings: %s"
               .formatted(key, set.isEmpty() ? "none" : String.join(", ", new TreeSet<>(set))));
     }
   }
 
-  private void requireSame(String option, @Nullable Integer asked, long actual) {
-    if (asked != null && asked != actual) {
+  private void requireSame(String option, @Nullable Integer requested, long actual) {
+    if (requested != null && requested != actual) {
       throw usage(
-          "%s has a cluster with %s %d, not %d; --data DIR starts another one in a folder of its own"
-              .formatted(data.path(), option, actual, asked));
+          "the cluster in %s was created with %s %d, not %d; use --data DIR to start another cluster in a different directory"
+              .formatted(data.path(), option, actual, requested));
     }
   }
 
-  private void report(LocalCluster cluster, Duration took) {
+  private void report(LocalCluster cluster, Duration elapsed) {
     var file = cluster.file();
     if (output().json()) {
       output()
@@ -290,11 +311,11 @@ public final class UpCommand extends Subcommand {
               Json.fields()
                   .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
                   .add("endpoints", file.endpoints())
-                  .add("data_dir", file.folder().toString())
-                  .add("took_ms", took.toMillis()));
+                  .add("data_dir", file.directory().toString())
+                  .add("took_ms", elapsed.toMillis()));
       return;
     }
-    output().line("Ready after %.1f s.".formatted(took.toMillis() / 1_000.0));
+    output().line("Ready after %.1f s.".formatted(elapsed.toMillis() / 1_000.0));
     for (var node : file.nodes()) {
       output()
           .line(
@@ -304,32 +325,33 @@ public final class UpCommand extends Subcommand {
                       node.grpc(),
                       node.http(),
                       node.pid(),
-                      // Who is the primary may have changed: status tells.
+                      // Omit the roles of primary and replicas, which may have changed since
+                      // creation.
                       node.intended() == IntendedRole.WITNESS
                               || (node.intended() == IntendedRole.LEARNER
                                   && !file.mode().equals(ClusterFile.PRIMARY_REPLICA))
                           ? "  " + node.intended().configName()
                           : ""));
     }
-    output().text(next(file));
+    output().text(nextSteps(file));
   }
 
-  private String next(ClusterFile file) {
-    var elsewhere =
+  private String nextSteps(ClusterFile file) {
+    var exportLine =
         file.basePort() == DEFAULT_BASE_PORT
             ? ""
             : "  export QUORATE_ENDPOINTS=" + String.join(",", file.endpoints()) + "\n";
-    var folder = data.isDefault() ? "" : " --data " + file.folder();
+    var dataOption = data.isDefault() ? "" : " --data " + file.directory();
     return "Try next:\n"
-        + elsewhere
+        + exportLine
         + "  %s kv put user:1 Ada\n".formatted(ToolName.NAME)
         + "  %s kv get user:1\n".formatted(ToolName.NAME)
         + "  %s status\n".formatted(ToolName.NAME)
         + "  %s kill n1".formatted(ToolName.NAME)
-        + folder
+        + dataOption
         + "\n"
         + "  %s down".formatted(ToolName.NAME)
-        + folder
+        + dataOption
         + "\n";
   }
 }

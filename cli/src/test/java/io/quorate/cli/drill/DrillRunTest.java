@@ -25,35 +25,35 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** However a drill ends, it makes good what it did. */
+/** Tests that a drill reverts its faults and deletes its keys regardless of how it finishes. */
 @Tag("integration")
 class DrillRunTest {
-  /** The one that the fake cluster lets stop. */
-  private static final String SAFE = "n3";
+  /** The node that the fake cluster reports as safe to stop. */
+  private static final String STOPPABLE_NODE = "n3";
 
   private final FakeCluster cluster = new FakeCluster();
-  private final List<String> happened = new ArrayList<>();
-  @TempDir private Path folder;
+  private final List<String> calls = new ArrayList<>();
+  @TempDir private Path directory;
 
   @AfterEach
   void close() {
     cluster.close();
   }
 
-  /** Tells what is done to it, and fails where it should. */
-  private final class Recorded implements Fault {
+  /** A fault that records the calls it receives and fails at a chosen step. */
+  private final class RecordingFault implements Fault {
     private final String node;
     private final String failsAt;
-    private final Optional<String> refusal;
+    private final Optional<String> unsupportedReason;
 
-    Recorded(String node, String failsAt, Optional<String> refusal) {
+    RecordingFault(String node, String failsAt, Optional<String> unsupportedReason) {
       this.node = node;
       this.failsAt = failsAt;
-      this.refusal = refusal;
+      this.unsupportedReason = unsupportedReason;
     }
 
     private void step(String name) throws IOException {
-      happened.add(name);
+      calls.add(name);
       if (name.equals(failsAt)) throw new IOException(name + " failed");
     }
 
@@ -63,8 +63,8 @@ class DrillRunTest {
     }
 
     @Override
-    public Optional<String> refusal() {
-      return refusal;
+    public Optional<String> unsupportedReason() {
+      return unsupportedReason;
     }
 
     @Override
@@ -73,8 +73,8 @@ class DrillRunTest {
     }
 
     @Override
-    public void strike() throws IOException {
-      step("strike");
+    public void inject() throws IOException {
+      step("inject");
     }
 
     @Override
@@ -85,29 +85,29 @@ class DrillRunTest {
 
   private DrillReport run(Fault... faults) throws Exception {
     return DrillRun.of(
-        new DrillRun.Order(
+        new DrillRun.Config(
             Drill.FOLLOWER_KILL,
-            found -> List.of(faults),
+            context -> List.of(faults),
             1,
             Duration.ofMinutes(1),
             Duration.ofSeconds(2),
             List.of(cluster.endpoints().split(",")),
             Optional.empty(),
-            folder.resolve("history.jsonl"),
+            directory.resolve("history.jsonl"),
             List.of(),
-            happening -> {}));
+            message -> {}));
   }
 
   private Fault failingAt(String step) {
-    return new Recorded(SAFE, step, Optional.empty());
+    return new RecordingFault(STOPPABLE_NODE, step, Optional.empty());
   }
 
-  private String keysLeft() {
+  private String remainingKeys() {
     return cluster.run("kv", "scan", "quorate-drill/").out();
   }
 
   @Test
-  void oneThatGoesWellUndoesTheFaultOnce() throws Exception {
+  void aSuccessfulDrillRevertsTheFaultOnce() throws Exception {
     var tentative = new AtomicBoolean();
     cluster.failWith(
         request -> {
@@ -117,81 +117,83 @@ class DrillRunTest {
         });
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
-    assertFalse(tentative.get(), "the probe takes tentative answers");
-    assertEquals(List.of("prepare", "strike", "undo"), happened);
-    assertEquals("", keysLeft());
+    assertFalse(tentative.get(), "the probe must not accept tentative acknowledgments");
+    assertEquals(List.of("prepare", "inject", "undo"), calls);
+    assertEquals("", remainingKeys());
   }
 
   @Test
-  void aFaultThatStrikesHalfwayIsUndone() {
-    assertThrows(IOException.class, () -> run(failingAt("strike")));
-    assertEquals(List.of("prepare", "strike", "undo"), happened);
-    assertEquals("", keysLeft());
+  void revertsAPartiallyInjectedFault() {
+    assertThrows(IOException.class, () -> run(failingAt("inject")));
+    assertEquals(List.of("prepare", "inject", "undo"), calls);
+    assertEquals("", remainingKeys());
   }
 
   @Test
-  void aFaultThatIsOnlyPreparedIsUndone() {
+  void revertsAFaultWhosePreparationFailed() {
     assertThrows(IOException.class, () -> run(failingAt("prepare"), failingAt("nowhere")));
-    assertEquals(List.of("prepare", "undo"), happened);
-    assertEquals("", keysLeft());
+    assertEquals(List.of("prepare", "undo"), calls);
+    assertEquals("", remainingKeys());
   }
 
   @Test
-  void anUndoThatFailsIsTriedAgain() {
+  void retriesAFailedUndo() {
     assertThrows(IOException.class, () -> run(failingAt("undo")));
-    assertEquals(List.of("prepare", "strike", "undo", "undo"), happened);
-    assertEquals("", keysLeft());
+    assertEquals(List.of("prepare", "inject", "undo", "undo"), calls);
+    assertEquals("", remainingKeys());
   }
 
   @Test
-  void severalFaultsComeOneAfterTheOther() throws Exception {
+  void injectsFaultsSequentially() throws Exception {
     var report = run(failingAt("nowhere"), failingAt("nowhere"));
-    assertEquals(2, report.strikes().size());
-    assertEquals(List.of("prepare", "strike", "undo", "prepare", "strike", "undo"), happened);
+    assertEquals(2, report.faults().size());
+    assertEquals(List.of("prepare", "inject", "undo", "prepare", "inject", "undo"), calls);
   }
 
   @Test
-  void aNodeThatMustNotStopIsNotStruckAndThatFailsTheDrill() throws Exception {
-    var report = run(failingAt("nowhere"), new Recorded("n1", "nowhere", Optional.empty()));
-    assertEquals(List.of("prepare", "strike", "undo"), happened);
+  void skipsAnUnsafeFaultAndFailsTheDrill() throws Exception {
+    var report = run(failingAt("nowhere"), new RecordingFault("n1", "nowhere", Optional.empty()));
+    assertEquals(List.of("prepare", "inject", "undo"), calls);
     assertTrue(
-        report.reasons().toString().contains("n1 was not struck"), report.reasons()::toString);
+        report.reasons().toString().contains("skipped the fault on n1"),
+        report.reasons()::toString);
   }
 
   @Test
-  void twoAtATimeAreRefused() throws Exception {
+  void rejectsAConcurrentDrill() throws Exception {
     assertEquals(0, cluster.run("kv", "put", DrillLock.KEY, "process 1").code());
     var failure = assertThrows(HarnessException.class, () -> run(failingAt("nowhere")));
     assertEquals(HarnessException.Kind.REFUSED, failure.kind());
-    assertTrue(failure.getMessage().contains("another drill is running, process 1"));
-    assertTrue(happened.isEmpty());
+    assertTrue(failure.getMessage().contains("another drill is running (process 1)"));
+    assertTrue(calls.isEmpty());
     assertEquals(0, cluster.run("kv", "delete", DrillLock.KEY).code());
     assertTrue(run(failingAt("nowhere")).passed());
-    Files.delete(folder.resolve("history.jsonl"));
-    assertTrue(run(failingAt("nowhere")).passed(), "the lock was given back");
+    Files.delete(directory.resolve("history.jsonl"));
+    assertTrue(run(failingAt("nowhere")).passed(), "the lock should have been released");
   }
 
   @Test
-  void oneOnAClusterWhoseNodeHasJustComeBackWaitsForIt() throws Exception {
+  void waitsForARecentlyRestartedNode() throws Exception {
     cluster.admin().rejectOkToStop(3);
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
   }
 
   @Test
-  void oneNodeThatDoesNotKnowOfItYetIsNoReasonToRefuse() throws Exception {
+  void toleratesAnOutdatedStatusFromOneNode() throws Exception {
     cluster.admin().flap("n2");
     var report = run(failingAt("nowhere"));
     assertTrue(report.passed(), report.reasons()::toString);
   }
 
   @Test
-  void whatCannotBeDoneHereIsRefusedBeforeAnythingIsDone() {
-    var refused = new Recorded(SAFE, "nowhere", Optional.of("it needs root"));
-    var failure = assertThrows(HarnessException.class, () -> run(failingAt("nowhere"), refused));
+  void rejectsAnUnsupportedFaultBeforeMakingChanges() {
+    var unsupported = new RecordingFault(STOPPABLE_NODE, "nowhere", Optional.of("it needs root"));
+    var failure =
+        assertThrows(HarnessException.class, () -> run(failingAt("nowhere"), unsupported));
     assertEquals(HarnessException.Kind.REFUSED, failure.kind());
     assertTrue(failure.getMessage().contains("it needs root"), failure::getMessage);
-    assertTrue(happened.isEmpty());
-    assertFalse(folder.resolve("history.jsonl").toFile().exists());
+    assertTrue(calls.isEmpty());
+    assertFalse(directory.resolve("history.jsonl").toFile().exists());
   }
 }

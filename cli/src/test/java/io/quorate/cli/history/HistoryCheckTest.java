@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HistoryCheckTest {
-  private static final String GOOD =
+  private static final String VALID =
       """
       {"process":0,"type":"invoke","f":"write","key":"a","value":1,"time":1}
       {"process":0,"type":"ok","f":"write","key":"a","value":1,"time":2}
@@ -22,7 +22,7 @@ class HistoryCheckTest {
       {"process":1,"type":"ok","f":"read","key":"a","value":1,"time":4}
       """;
   private static final String STALE =
-      GOOD.replace("\"value\":1,\"time\":4", "\"value\":null,\"time\":4");
+      VALID.replace("\"value\":1,\"time\":4", "\"value\":null,\"time\":4");
 
   private static CliResult check(String history, String... args) {
     var all = new String[args.length + 3];
@@ -34,22 +34,22 @@ class HistoryCheckTest {
   }
 
   @Test
-  void aGoodHistoryIsExitCode0() {
-    var ran = check(GOOD);
-    assertEquals(ExitCode.OK, ran.code(), ran::toString);
-    assertTrue(ran.out().startsWith("linearizable: 2 operations"), ran::toString);
+  void exitsWith0ForAValidHistory() {
+    var result = check(VALID);
+    assertEquals(ExitCode.OK, result.code(), result::toString);
+    assertTrue(result.out().startsWith("linearizable: 2 operations"), result::toString);
     assertTrue(
-        check(GOOD, "-o", "json")
+        check(VALID, "-o", "json")
             .out()
             .startsWith("{\"linearizable\":true,\"operations\":2,\"violations\":[],"));
   }
 
   @Test
-  void aViolatedHistoryIsExitCode1AndSaysWhy() {
-    var ran = check(STALE);
-    assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
-    assertTrue(ran.out().contains("VIOLATION not-linearizable of key a"), ran::toString);
-    assertTrue(ran.out().contains("standard input, line 3: read"), ran::toString);
+  void exitsWith1AndExplainsAViolation() {
+    var result = check(STALE);
+    assertEquals(ExitCode.FAILED, result.code(), result::toString);
+    assertTrue(result.out().contains("VIOLATION not-linearizable of key a"), result::toString);
+    assertTrue(result.out().contains("standard input, line 3: read"), result::toString);
     var json = check(STALE, "-o", "json");
     assertEquals(ExitCode.FAILED, json.code(), json::toString);
     assertTrue(json.out().startsWith("{\"linearizable\":false,\"operations\":2,"), json::toString);
@@ -57,40 +57,41 @@ class HistoryCheckTest {
   }
 
   @Test
-  void aMalformedFileIsExitCode2WithTheLine() {
-    var ran = check(GOOD.replace("\"f\":\"read\"", "\"g\":\"read\""));
-    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.out().isEmpty(), ran::toString);
+  void exitsWith2AndReportsTheMalformedLine() {
+    var result = check(VALID.replace("\"f\":\"read\"", "\"g\":\"read\""));
+    assertEquals(ExitCode.USAGE, result.code(), result::toString);
+    assertTrue(result.out().isEmpty(), result::toString);
     assertTrue(
-        ran.err().contains("standard input, line 3: the field \"f\" is missing"), ran::toString);
+        result.err().contains("standard input, line 3: the field \"f\" is missing"),
+        result::toString);
   }
 
   @Test
-  void whatTheRecorderDroppedIsUnknown() {
-    var ran =
+  void reportsKeysWithDroppedOperationsAsUnknown() {
+    var result =
         check(
-            GOOD
+            VALID
                 + "{\"process\":7,\"type\":\"invoke\",\"f\":\"dropped\",\"key\":\"a\",\"time\":9}\n",
             "-o",
             "json");
-    assertEquals(ExitCode.UNKNOWN, ran.code(), ran::toString);
-    assertTrue(ran.out().contains("\"linearizable\":false"), ran::toString);
-    assertTrue(ran.out().contains("key a: the recorder dropped operations"), ran::toString);
+    assertEquals(ExitCode.UNKNOWN, result.code(), result::toString);
+    assertTrue(result.out().contains("\"linearizable\":false"), result::toString);
+    assertTrue(result.out().contains("key a: the recorder dropped operations"), result::toString);
   }
 
   @Test
-  void severalFilesAreOneHistory(@TempDir Path folder) throws IOException {
+  void mergesMultipleFilesIntoOneHistory(@TempDir Path directory) throws IOException {
     var lines = STALE.lines().toList();
-    var writes = Files.write(folder.resolve("writes"), lines.subList(0, 2)).toString();
-    var reads = Files.write(folder.resolve("reads"), lines.subList(2, 4)).toString();
+    var writes = Files.write(directory.resolve("writes"), lines.subList(0, 2)).toString();
+    var reads = Files.write(directory.resolve("reads"), lines.subList(2, 4)).toString();
     assertEquals(ExitCode.OK, CliResult.of("history", "check", reads).code());
     var both = CliResult.of("history", "check", writes, reads);
     assertEquals(ExitCode.FAILED, both.code(), both::toString);
   }
 
   @Test
-  void keysThatExistedBeforeAreNoViolationWhenThatIsSaid() {
-    var read = GOOD.lines().skip(2).reduce("", (all, line) -> all + line + "\n");
+  void acceptsExistingKeysIfTheInitialStateIsUnknown() {
+    var read = VALID.lines().skip(2).reduce("", (all, line) -> all + line + "\n");
     assertEquals(ExitCode.FAILED, check(read).code());
     assertEquals(ExitCode.OK, check(read, "--initial", "unknown").code());
   }

@@ -21,13 +21,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LocalCommandsTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
-  void aTakenPortLeavesNothingBehind() throws Exception {
-    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      var port = taken.getLocalPort();
-      var data = folder.resolve("cluster");
+  void aPortConflictLeavesNoFilesBehind() throws Exception {
+    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      var port = socket.getLocalPort();
+      var data = directory.resolve("cluster");
       var ran =
           CliResult.of(
               "up", "--data", data.toString(), "--nodes", "1", "--base-port", String.valueOf(port));
@@ -38,10 +38,10 @@ class LocalCommandsTest {
   }
 
   @Test
-  void anExistingClusterKeepsItsShape() throws Exception {
-    ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
+  void rejectsTopologyChangesToAnExistingCluster() throws Exception {
+    ClusterFile.of(directory, 3, 0, 7400, Map.of()).save();
     for (var other : List.of("--nodes=5", "--learners=1")) {
-      var ran = CliResult.of("up", "--data", folder.toString(), other);
+      var ran = CliResult.of("up", "--data", directory.toString(), other);
       assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
       assertTrue(ran.err().contains("--data DIR"), ran::toString);
     }
@@ -49,14 +49,15 @@ class LocalCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "cluster=other, is of cluster \"quorate\"",
-    "replication.mode=async, is of replication.mode \"consensus\"",
+    "cluster=other, was created with cluster \"quorate\"",
+    "replication.mode=async, was created with replication.mode \"consensus\"",
   })
-  void anExistingClusterKeepsWhatItsDataSays(String setting, String why) throws Exception {
-    ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
-    var ran = CliResult.of("up", "--data", folder.toString(), "--set", setting);
+  void rejectsSettingsThatConflictWithExistingData(String setting, String expectedError)
+      throws Exception {
+    ClusterFile.of(directory, 3, 0, 7400, Map.of()).save();
+    var ran = CliResult.of("up", "--data", directory.toString(), "--set", setting);
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains(why), ran::toString);
+    assertTrue(ran.err().contains(expectedError), ran::toString);
   }
 
   @ParameterizedTest
@@ -64,39 +65,40 @@ class LocalCommandsTest {
     "raft.election_timeout_min=fast, raft.election_timeout_min: expected a duration",
     "raft.heartbeat_interval=200ms, must be below half of raft.election_timeout_min",
     "raft.hartbeat_interval=20ms, did you mean raft.heartbeat_interval?",
-    "node.name=n7, each has a node.name of its own",
-    "listen.base_port=7500, each has a listen.base_port of its own",
-    "members=n1=127.0.0.1:7400, members follows from the nodes",
-    "replication.role=primary, replication.role follows from the nodes",
+    "node.name=n7, node.name must be different on each node",
+    "listen.base_port=7500, listen.base_port must be different on each node",
+    "members=n1=127.0.0.1:7400, members is derived from the nodes",
+    "replication.role=primary, replication.role is derived from the nodes",
   })
-  void aWrongSettingChangesNothing(String setting, String why) throws Exception {
-    ClusterFile.of(folder, 3, 0, 7400, Map.of("preset", "wan")).save();
-    var before = Files.readString(folder.resolve("cluster.json"));
-    for (var data : List.of(folder, folder.resolve("new"))) {
+  void anInvalidSettingChangesNothing(String setting, String expectedError) throws Exception {
+    ClusterFile.of(directory, 3, 0, 7400, Map.of("preset", "wan")).save();
+    var before = Files.readString(directory.resolve("cluster.json"));
+    for (var data : List.of(directory, directory.resolve("new"))) {
       var ran =
           CliResult.of("up", "--data", data.toString(), "--set", "preset=lan", "--set", setting);
       assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-      assertTrue(ran.err().contains(why), ran::toString);
+      assertTrue(ran.err().contains(expectedError), ran::toString);
       assertFalse(ran.err().contains("wipe"), ran::toString);
     }
-    assertEquals(before, Files.readString(folder.resolve("cluster.json")));
-    try (var files = Files.list(folder)) {
-      assertEquals(List.of(folder.resolve("cluster.json")), files.toList());
+    assertEquals(before, Files.readString(directory.resolve("cluster.json")));
+    try (var files = Files.list(directory)) {
+      assertEquals(List.of(directory.resolve("cluster.json")), files.toList());
     }
   }
 
   @Test
-  void aWitnessIsNoneOfTheReplicasThatWritesWaitFor() {
-    var up = List.of("up", "--nodes", "2", "--witness", "--data", folder.resolve("new").toString());
+  void aWitnessDoesNotCountTowardTheSyncQuorum() {
+    var up =
+        List.of("up", "--nodes", "2", "--witness", "--data", directory.resolve("new").toString());
     var settings = List.of("--set", "replication.mode=sync", "--set", "replication.sync_quorum=2");
     var ran = CliResult.of(Stream.concat(up.stream(), settings.stream()).toArray(String[]::new));
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("a witness is none"), ran::toString);
+    assertTrue(ran.err().contains("a witness does not count"), ran::toString);
   }
 
   @Test
-  void aQuorumAboveTheNumberOfReplicasStartsNothing() {
-    var data = folder.resolve("new");
+  void rejectsASyncQuorumAboveTheReplicaCount() {
+    var data = directory.resolve("new");
     var ran =
         CliResult.of(
             "up",
@@ -104,55 +106,56 @@ class LocalCommandsTest {
             "--set=replication.mode=sync",
             "--set=replication.sync_quorum=3");
     assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("lower it, or ask for --nodes 4"), ran::toString);
+    assertTrue(ran.err().contains("lower it, or use --nodes 4"), ran::toString);
     assertTrue(Files.notExists(data));
   }
 
   @Test
-  void aSettingIsTakenBack() throws Exception {
-    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      // The cluster does not start, which is not what is looked at here.
+  void unsetRemovesASetting() throws Exception {
+    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      // The port is in use, so the cluster never starts. This test only checks the settings.
       var kept = Map.of("preset", "wan", "raft.heartbeat_interval", "10m");
-      var file = ClusterFile.of(folder, 1, 0, taken.getLocalPort(), kept);
+      var file = ClusterFile.of(directory, 1, 0, socket.getLocalPort(), kept);
       assertEquals(
           Map.of("preset", "ci"),
           file.withSettings(Map.of("preset", "ci"), List.of("raft.heartbeat_interval")).settings());
       file.save();
-      var data = folder.toString();
+      var data = directory.toString();
       var unknown = CliResult.of("up", "--data", data, "--unset", "raft.request_timeout");
       assertEquals(ExitCode.USAGE, unknown.code(), unknown::toString);
       assertTrue(unknown.err().contains("preset, raft.heartbeat_interval"), unknown::toString);
-      var mended = CliResult.of("up", "--data", data, "--unset", "raft.heartbeat_interval");
-      assertTrue(mended.err().contains("is in use"), mended::toString);
+      var fixed = CliResult.of("up", "--data", data, "--unset", "raft.heartbeat_interval");
+      assertTrue(fixed.err().contains("is in use"), fixed::toString);
     }
   }
 
   @Test
-  void unknownNodesAndFoldersAreNamed() throws Exception {
-    var nowhere = CliResult.of("down", "--data", folder.resolve("nowhere").toString());
+  void reportsUnknownNodesAndDirectories() throws Exception {
+    var nowhere = CliResult.of("down", "--data", directory.resolve("nowhere").toString());
     assertEquals(ExitCode.FAILED, nowhere.code());
     assertTrue(nowhere.err().contains("no local cluster"), nowhere::toString);
-    ClusterFile.of(folder, 3, 0, 7400, Map.of()).save();
-    var unknown = CliResult.of("kill", "n9", "--data", folder.toString());
+    ClusterFile.of(directory, 3, 0, 7400, Map.of()).save();
+    var unknown = CliResult.of("kill", "n9", "--data", directory.toString());
     assertEquals(ExitCode.FAILED, unknown.code());
-    assertTrue(unknown.err().contains("there are n1, n2, n3"), unknown::toString);
-    var down = CliResult.of("pause", "n1", "--data", folder.toString());
+    assertTrue(unknown.err().contains("expected one of n1, n2, n3"), unknown::toString);
+    var down = CliResult.of("pause", "n1", "--data", directory.toString());
     assertEquals(ExitCode.FAILED, down.code());
     assertTrue(down.err().contains("n1 is not running"), down::toString);
   }
 
   @Test
-  void wipeDeletesOnlyWhatUpHasMade() throws Exception {
-    var file = ClusterFile.of(folder, 2, 0, 7400, Map.of());
+  void wipeDeletesOnlyFilesCreatedByUp() throws Exception {
+    var file = ClusterFile.of(directory, 2, 0, 7400, Map.of());
     file.save();
     for (var node : file.nodes()) {
       Files.createDirectories(node.data());
       NodeConfigFile.write(file, node);
     }
-    var mine = Files.writeString(folder.resolve("mine.txt"), "x");
-    assertEquals(ExitCode.OK, CliResult.of("down", "--wipe", "--data", folder.toString()).code());
-    try (var rest = Files.list(folder)) {
-      assertEquals(List.of(mine), rest.toList());
+    var userFile = Files.writeString(directory.resolve("mine.txt"), "x");
+    assertEquals(
+        ExitCode.OK, CliResult.of("down", "--wipe", "--data", directory.toString()).code());
+    try (var rest = Files.list(directory)) {
+      assertEquals(List.of(userFile), rest.toList());
     }
   }
 }

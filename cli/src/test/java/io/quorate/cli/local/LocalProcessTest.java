@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The verbs on processes, against a shell that stands in for a node: it has the node's
- * configuration on its command line.
+ * Tests the process management commands against a shell process that imitates a node by having the
+ * node's configuration file on its command line.
  */
 @Tag("integration") // needs Linux
 class LocalProcessTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private Process process;
 
   @BeforeEach
@@ -36,23 +36,23 @@ class LocalProcessTest {
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     process.destroyForcibly();
   }
 
   private Process start(String script) throws IOException {
-    var file = ClusterFile.of(folder, 1, 0, 7400, Map.of());
+    var file = ClusterFile.of(directory, 1, 0, 7400, Map.of());
     var node = file.nodes().getFirst();
-    Files.createDirectories(node.folder());
+    Files.createDirectories(node.directory());
     var started = new ProcessBuilder("/bin/sh", "-c", script, node.config().toString()).start();
-    started.inputReader().readLine(); // it has set its trap
+    started.inputReader().readLine(); // wait until the trap is installed
     file.with(node.running(started.pid(), 0)).save();
     return started;
   }
 
   private CliResult run(String... args) {
     var all = new java.util.ArrayList<>(java.util.List.of(args));
-    all.addAll(java.util.List.of("--data", folder.toString()));
+    all.addAll(java.util.List.of("--data", directory.toString()));
     return CliResult.of(all.toArray(String[]::new));
   }
 
@@ -62,10 +62,10 @@ class LocalProcessTest {
   }
 
   @Test
-  void pauseFreezesAndResumeLetsGoOn() throws Exception {
+  void pausesAndResumesANode() throws Exception {
     assertEquals(ExitCode.OK, run("pause", "n1").code());
     org.awaitility.Awaitility.await().until(this::state, state -> state == 'T');
-    assertTrue(run("start", "n1").err().contains("n1 is paused; `quorate resume n1`"));
+    assertTrue(run("start", "n1").err().contains("n1 is paused; use `quorate resume n1`"));
     assertEquals(
         "{\"node\":\"n1\",\"pid\":" + process.pid() + ",\"state\":\"running\"}\n",
         run("resume", "n1", "-o", "json").out());
@@ -73,15 +73,15 @@ class LocalProcessTest {
   }
 
   @Test
-  void killIsKill() throws Exception {
+  void killSendsSigkill() throws Exception {
     assertEquals(ExitCode.OK, run("kill", "n1").code());
     assertEquals(128 + 9, process.waitFor());
-    assertEquals(0, ClusterFile.load(folder).orElseThrow().nodes().getFirst().pid());
+    assertEquals(0, ClusterFile.load(directory).orElseThrow().nodes().getFirst().pid());
     assertEquals(ExitCode.FAILED, run("kill", "n1").code());
   }
 
   @Test
-  void downAsksFirstEvenAPausedNode() throws Exception {
+  void downStopsAPausedNodeGracefully() throws Exception {
     run("pause", "n1");
     var ran = run("down", "-o", "json");
     assertEquals(
@@ -91,17 +91,20 @@ class LocalProcessTest {
     assertEquals(0, process.waitFor());
   }
 
-  /** As {@code up} knows those that it has started when one of them ends. */
+  /**
+   * When a node exits during startup, {@code up} stops the others using descriptions that it
+   * obtained before they had PIDs.
+   */
   @Test
   void aNodeThatWasLookedUpBeforeItsStartIsStopped() throws Exception {
-    var cluster = LocalCluster.open(folder, Map.of());
+    var cluster = LocalCluster.open(directory, Map.of());
     var before = cluster.nodes().getFirst().stopped();
     assertEquals(Map.of("n1", "stopped"), cluster.stop(List.of(before), Duration.ofSeconds(10)));
     assertEquals(0, process.waitFor());
   }
 
   @Test
-  void downKillsWhoDoesNotListen() throws Exception {
+  void downKillsANodeThatIgnoresSigterm() throws Exception {
     process.destroyForcibly();
     process = start("trap '' TERM; echo ready; while :; do sleep 0.05; done");
     var ran = run("down", "--grace", "200ms");
@@ -110,41 +113,41 @@ class LocalProcessTest {
   }
 
   @Test
-  void anotherProcessWithTheSameIdIsLeftAlone() throws Exception {
-    var file = ClusterFile.load(folder).orElseThrow();
-    var stranger = new ProcessBuilder("/bin/sleep", "60").start();
+  void ignoresAnUnrelatedProcessWithTheSamePid() throws Exception {
+    var file = ClusterFile.load(directory).orElseThrow();
+    var unrelated = new ProcessBuilder("/bin/sleep", "60").start();
     try {
-      file.with(file.nodes().getFirst().running(stranger.pid(), 0)).save();
+      file.with(file.nodes().getFirst().running(unrelated.pid(), 0)).save();
       assertEquals(ExitCode.FAILED, run("kill", "n1").code());
       assertTrue(run("down").out().contains("n1 was not running"));
-      assertTrue(stranger.isAlive());
+      assertTrue(unrelated.isAlive());
     } finally {
-      stranger.destroyForcibly();
+      unrelated.destroyForcibly();
     }
   }
 
-  /** Nor is it while the process becomes a JVM. */
+  /** The command line can be unreadable while the launcher process executes the JVM. */
   @Test
-  void aNodeIsKnownByItsStartWhenItsCommandLineIsNotRead() throws Exception {
-    var node = ClusterFile.load(folder).orElseThrow().nodes().getFirst();
-    var becoming = new ProcessBuilder("/bin/sleep", "60").start();
+  void identifiesANodeByStartTimeWithoutItsCommandLine() throws Exception {
+    var node = ClusterFile.load(directory).orElseThrow().nodes().getFirst();
+    var launcher = new ProcessBuilder("/bin/sleep", "60").start();
     try {
-      var startedMs = becoming.info().startInstant().orElseThrow().toEpochMilli();
-      assertTrue(NodeProcess.find(node.running(becoming.pid(), startedMs)).isPresent());
+      var startedMs = launcher.info().startInstant().orElseThrow().toEpochMilli();
+      assertTrue(NodeProcess.find(node.running(launcher.pid(), startedMs)).isPresent());
     } finally {
-      becoming.destroyForcibly();
+      launcher.destroyForcibly();
     }
   }
 
   @Test
-  void aNodeThatEndsAtOnceIsToldWithItsLog() throws Exception {
+  void reportsANodeThatExitsDuringStartup() throws Exception {
     process.destroyForcibly().waitFor();
-    var node = ClusterFile.load(folder).orElseThrow().nodes().getFirst();
+    var node = ClusterFile.load(directory).orElseThrow().nodes().getFirst();
     Files.writeString(node.config(), "unknown_key_that_no_server_knows: 1\n");
     var ran = run("start", "n1");
     assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
-    assertTrue(ran.err().contains("ended right after its start"), ran::toString);
+    assertTrue(ran.err().contains("exited during startup"), ran::toString);
     assertFalse(
-        NodeProcess.find(ClusterFile.load(folder).orElseThrow().nodes().getFirst()).isPresent());
+        NodeProcess.find(ClusterFile.load(directory).orElseThrow().nodes().getFirst()).isPresent());
   }
 }

@@ -6,64 +6,70 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * What a drill must still make good, newest first: each is done once, by whoever comes first, the
- * drill itself or the JVM's shutdown. Striking and undoing exclude each other, so that nothing is
- * struck after all was undone. For all threads.
+ * Tracks the cleanup actions of a drill and runs them in reverse order of registration. Each action
+ * runs once, on either the drill thread or the JVM shutdown hook. Fault injection and cleanup are
+ * mutually exclusive, so no fault can be injected after the final cleanup. Thread-safe.
  */
 final class CleanupStack {
-  /** Something that may fail. */
+  /** An action that may throw an exception. */
   @FunctionalInterface
   interface Step {
-    void take() throws Exception;
+    void run() throws Exception;
   }
 
-  /** The drill was interrupted: nothing may be struck any more. */
-  static final class Interrupted extends Exception {
+  /** Signals that the drill was interrupted and must not inject any more faults. */
+  static final class DrillInterruptedException extends Exception {
     private static final long serialVersionUID = 1;
 
-    Interrupted() {
+    DrillInterruptedException() {
       super("the drill was interrupted");
     }
   }
 
-  /** One of them; {@code what} completes "could not …". */
-  record Entry(String what, Step step) {}
+  /**
+   * A registered cleanup action. The description follows "could not" in the error message if the
+   * action fails.
+   */
+  record Entry(String description, Step step) {}
 
   private final Deque<Entry> pending = new ArrayDeque<>();
-  private boolean over;
+  private boolean closed;
 
-  /** To be called before what it undoes is done. */
-  synchronized Entry push(String what, Step step) throws Interrupted {
-    if (over) throw new Interrupted();
-    var entry = new Entry(what, step);
+  /** Registers a cleanup action. Call this before making the change that the action reverts. */
+  synchronized Entry push(String description, Step step) throws DrillInterruptedException {
+    if (closed) throw new DrillInterruptedException();
+    var entry = new Entry(description, step);
     pending.push(entry);
     return entry;
   }
 
-  /** Does something that will have to be undone. */
-  synchronized void act(Step step) throws Exception {
-    if (over) throw new Interrupted();
-    step.take();
+  /** Runs an action that will need cleanup, unless the final cleanup has already started. */
+  synchronized void runIfOpen(Step step) throws Exception {
+    if (closed) throw new DrillInterruptedException();
+    step.run();
   }
 
-  /** Undoes one of them now, unless that was done; it stays when it fails. */
+  /** Runs one cleanup action now if it is still pending. An action that fails remains pending. */
   synchronized void run(Entry entry) throws Exception {
     if (!pending.contains(entry)) return;
-    entry.step().take();
+    entry.step().run();
     pending.remove(entry);
   }
 
-  /** Undoes all that is left, each whatever became of the others. Answers what could not be. */
-  synchronized List<String> all() {
-    over = true;
+  /**
+   * Runs all pending cleanup actions, continuing after failures, and returns an error message for
+   * each action that failed.
+   */
+  synchronized List<String> runAll() {
+    closed = true;
     var failures = new ArrayList<String>();
     while (!pending.isEmpty()) {
       var entry = pending.pop();
       try {
-        entry.step().take();
+        entry.step().run();
       } catch (Exception e) {
         if (e instanceof InterruptedException) Thread.currentThread().interrupt();
-        failures.add("could not " + entry.what() + ": " + e.getMessage());
+        failures.add("could not " + entry.description() + ": " + e.getMessage());
       }
     }
     return failures;

@@ -8,9 +8,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether the cluster is whole, so that it can afford to lose a voter. */
+/** Checks whether a cluster is healthy enough to tolerate the loss of a voter. */
 final class ClusterHealth {
-  private static final long PAUSE_MS = 50;
+  private static final long POLL_INTERVAL_MS = 50;
 
   private final Admin admin;
 
@@ -18,50 +18,60 @@ final class ClusterHealth {
     this.admin = admin;
   }
 
-  /** What is not well; empty = all members serve, and one may fail. */
-  static Optional<String> trouble(ClusterStatus status) {
-    if (!status.writable()) return Optional.of("it takes no writes: " + status.reason());
+  /**
+   * Returns a description of the first health problem, or empty if all members are running and the
+   * cluster can tolerate a node failure.
+   */
+  static Optional<String> problem(ClusterStatus status) {
+    if (!status.writable())
+      return Optional.of("the cluster does not accept writes: " + status.reason());
     var members = DrillContext.members(status);
     for (var node : status.nodes()) {
       if (!members.contains(node.id())) continue;
-      if (!node.reachable()) return Optional.of(node.id() + " cannot be reached");
+      if (!node.reachable()) return Optional.of(node.id() + " is unreachable");
       if (!node.state().equals("running")) {
         var reason = node.reason().isEmpty() ? "" : " (" + node.reason() + ")";
         return Optional.of(node.id() + " is " + node.state() + reason);
       }
     }
-    var spare = DrillContext.hasPrimary(status) ? members.size() - 1 : status.failureTolerance();
-    return spare < 1 ? Optional.of("none may fail: it has " + members.size()) : Optional.empty();
+    var tolerance =
+        DrillContext.hasPrimary(status) ? members.size() - 1 : status.failureTolerance();
+    return tolerance < 1
+        ? Optional.of(
+            "the cluster cannot tolerate a node failure (members: " + members.size() + ")")
+        : Optional.empty();
   }
 
   /**
-   * What asking has found.
+   * The result of a health check.
    *
-   * @param status of a cluster that is whole; empty = it is not
-   * @param trouble why it is not
+   * @param status the cluster status, or empty if the cluster is unhealthy
+   * @param problem the reason why the cluster is unhealthy
    */
-  record Found(Optional<ClusterStatus> status, String trouble) {
-    private static Found because(String trouble) {
-      return new Found(Optional.empty(), trouble);
+  record Result(Optional<ClusterStatus> status, String problem) {
+    private static Result unhealthy(String problem) {
+      return new Result(Optional.empty(), problem);
     }
   }
 
-  private Found look(List<String> voters) {
+  private Result check(List<String> voters) {
     try {
       var status = admin.status();
       var missing = new HashSet<>(voters);
       missing.removeAll(DrillContext.members(status));
-      return trouble(status)
-          .or(() -> missing.stream().findFirst().map(name -> name + " is not a member again"))
-          .map(Found::because)
-          .orElseGet(() -> new Found(Optional.of(status), ""));
+      return problem(status)
+          .or(
+              () ->
+                  missing.stream().findFirst().map(name -> name + " has not rejoined the cluster"))
+          .map(Result::unhealthy)
+          .orElseGet(() -> new Result(Optional.of(status), ""));
     } catch (QuorateException e) {
-      return Found.because(String.valueOf(e.getMessage()));
+      return Result.unhealthy(String.valueOf(e.getMessage()));
     }
   }
 
-  /** What would follow if this node stopped now; empty = the rest is enough. */
-  private Optional<String> danger(String node) {
+  /** Returns the reason why the node cannot be stopped safely now, or empty if it can. */
+  private Optional<String> unsafeReason(String node) {
     try {
       var advice = admin.okToStop(node);
       return advice.ok() ? Optional.empty() : Optional.of(advice.reason());
@@ -70,25 +80,32 @@ final class ClusterHealth {
     }
   }
 
-  /** Waits until a node may stop: one that has just come back is not always heard of at once. */
+  /**
+   * Waits until a node can be stopped safely, because the cluster may take a moment to notice that
+   * a node has restarted. Returns empty on success, or the reason why stopping is unsafe after the
+   * timeout.
+   */
   Optional<String> awaitSafe(String node, Duration timeout) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    var danger = danger(node);
-    while (danger.isPresent() && System.nanoTime() < deadline) {
-      Thread.sleep(PAUSE_MS);
-      danger = danger(node);
+    var unsafeReason = unsafeReason(node);
+    while (unsafeReason.isPresent() && System.nanoTime() < deadline) {
+      Thread.sleep(POLL_INTERVAL_MS);
+      unsafeReason = unsafeReason(node);
     }
-    return danger;
+    return unsafeReason;
   }
 
-  /** Waits until it is whole, with these voters; else tells what is not after the deadline. */
-  Found await(List<String> voters, Duration timeout) throws InterruptedException {
+  /**
+   * Waits until the cluster is healthy and includes the given voters. After the timeout, returns
+   * the last problem found.
+   */
+  Result await(List<String> voters, Duration timeout) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    var found = look(voters);
-    while (found.status().isEmpty() && System.nanoTime() < deadline) {
-      Thread.sleep(PAUSE_MS);
-      found = look(voters);
+    var result = check(voters);
+    while (result.status().isEmpty() && System.nanoTime() < deadline) {
+      Thread.sleep(POLL_INTERVAL_MS);
+      result = check(voters);
     }
-    return found;
+    return result;
   }
 }

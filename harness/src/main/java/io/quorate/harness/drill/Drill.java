@@ -18,68 +18,73 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The drills there are. */
+/** The available drills, each of which defines a sequence of faults to inject. */
 public enum Drill {
   LEADER_KILL(
       true,
-      "The leader's process dies (SIGKILL); it is started again.",
-      on -> List.of(new Kill(on.leader(), on.local()))),
+      "Kills the leader (SIGKILL), then restarts it.",
+      context -> List.of(new Kill(context.leader(), context.local()))),
   STEP_DOWN(
       false,
-      "The leader is told to hand over to whoever is best placed.",
-      on -> List.of(LeaderTransfer.anywhere(on.leader(), on.admin()))),
+      "Makes the leader step down in favor of the best candidate.",
+      context -> List.of(LeaderTransfer.toBestCandidate(context.leader(), context.admin()))),
   FOLLOWER_KILL(
       true,
-      "A follower's process dies (SIGKILL); it is started again.",
-      on -> List.of(new Kill(on.anyFollower(), on.local()))),
+      "Kills a follower (SIGKILL), then restarts it.",
+      context -> List.of(new Kill(context.anyFollower(), context.local()))),
   LEADER_PAUSE(
       true,
-      "The leader's process is frozen (SIGSTOP) until another leads, and thawed.",
-      on -> List.of(new Pause(on.leader(), on.local()))),
+      "Pauses the leader (SIGSTOP) until a new leader is elected, then resumes it.",
+      context -> List.of(new Pause(context.leader(), context.local()))),
   PARTITION_LEADER(
       true,
-      "The leader is cut off from the other nodes, and clients still reach it (root, nft).",
-      on -> List.of(new Partition(on.leader(), on.local()))),
+      "Isolates the leader from its peers but not from clients (requires root and nft).",
+      context -> List.of(new Partition(context.leader(), context.local()))),
   DISK_STALL(
       true,
-      "The leader's disk hangs: its file system is frozen for a while (root, a mount of its own).",
-      on -> List.of(new DiskStall(on.leader(), on.local(), on.ours()))),
+      "Temporarily freezes the leader's file system (requires root and a dedicated mount).",
+      context -> List.of(new DiskStall(context.leader(), context.local(), context.outputFiles()))),
   ROLLING_RESTART(
       true,
-      "Every node is stopped (SIGTERM) and started in turn, the leader last: an upgrade.",
-      Drill::rolling),
+      "Restarts each node in turn (SIGTERM), the leader last, as in a rolling upgrade.",
+      Drill::rollingRestart),
   FOLLOWER_WIPE(
       true,
-      "A follower dies and its disk is replaced by an empty one; it joins anew.",
-      on -> List.of(new Wipe(on.anyFollower(), on.local()))),
+      "Kills a follower and erases its data, then restarts it as a new member.",
+      context -> List.of(new Wipe(context.anyFollower(), context.local()))),
   TRANSFER(
       false,
-      "Leadership is handed to a follower chosen at random.",
-      on -> List.of(new LeaderTransfer(on.leader(), on.anyFollower(), on.admin()))),
+      "Transfers leadership to a random follower.",
+      context ->
+          List.of(new LeaderTransfer(context.leader(), context.anyFollower(), context.admin()))),
   PROMOTE(
       false,
-      "With one primary: a replica becomes the primary while the old one lives.",
-      on ->
+      "Promotes a replica while the primary is running (primary-replica mode only).",
+      context ->
           List.of(
               new Switchover(
-                  on.leader(), on.anyFollower(), on.electsItsLeader(), on.replication()))),
+                  context.leader(),
+                  context.anyFollower(),
+                  context.promotionUnsupportedReason(),
+                  context.replication()))),
   PRIMARY_KILL(
       true,
-      "The primary's process dies (SIGKILL) and a replica is promoted; the old one follows.",
-      on -> List.of(on.primaryDeath(1))),
+      "Kills the primary (SIGKILL), promotes a replica, then restarts the old primary as a"
+          + " replica.",
+      context -> List.of(context.primaryKill(1))),
   PRIMARY_KILL_TWICE(
       true,
-      "The same, and the new primary dies three seconds later.",
-      on -> List.of(on.primaryDeath(2))),
+      "Like primary-kill, but also kills the new primary three seconds later.",
+      context -> List.of(context.primaryKill(2))),
   DRAIN(
       false,
-      "The leader is drained as before maintenance, and allowed to lead again.",
-      on -> List.of(new Drain(on.leader(), on.admin())));
+      "Drains the leader as for maintenance, then makes it eligible for leadership again.",
+      context -> List.of(new Drain(context.leader(), context.admin())));
 
   private final boolean needsHost;
   private final String description;
 
-  @SuppressWarnings("ImmutableEnumChecker") // lambdas without state
+  @SuppressWarnings("ImmutableEnumChecker") // the lambdas are stateless
   private final Function<DrillContext, List<Fault>> plan;
 
   Drill(boolean needsHost, String description, Function<DrillContext, List<Fault>> plan) {
@@ -88,19 +93,21 @@ public enum Drill {
     this.plan = plan;
   }
 
-  private static List<Fault> rolling(DrillContext on) {
+  private static List<Fault> rollingRestart(DrillContext context) {
     var faults = new ArrayList<Fault>();
-    for (var follower : on.followers()) faults.add(new Stop(follower, on.local()));
-    faults.add(new Stop(on.leader(), on.local()));
+    for (var follower : context.followers()) faults.add(new Stop(follower, context.local()));
+    faults.add(new Stop(context.leader(), context.local()));
     return faults;
   }
 
-  /** What goes wrong, one after the other. */
-  public List<Fault> plan(DrillContext surroundings) {
-    return plan.apply(surroundings);
+  /** Returns the faults that this drill injects, in order. */
+  public List<Fault> plan(DrillContext context) {
+    return plan.apply(context);
   }
 
-  /** Whether it works on the nodes' processes or files, which must be on this machine. */
+  /**
+   * Returns whether this drill acts on node processes or files, and so requires a local cluster.
+   */
   public boolean needsHost() {
     return needsHost;
   }
@@ -117,12 +124,12 @@ public enum Drill {
     return drills.map(Drill::toString).toList();
   }
 
-  /** Those that work on any cluster. */
+  /** Returns the names of the drills that also work on a remote cluster. */
   public static List<String> withoutHost() {
     return names(Arrays.stream(values()).filter(drill -> !drill.needsHost));
   }
 
-  /** As on the command line. */
+  /** Returns the name of this drill as written on the command line. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -15,24 +15,24 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * What a drill finds, from which its faults are chosen.
+ * The cluster state and clients from which a drill plans its faults.
  *
- * @param host the processes, where they are on this machine
- * @param ours files that the drill writes
+ * @param host the local cluster, or empty if the nodes run on other machines
+ * @param outputFiles the files that the drill writes
  */
 public record DrillContext(
     ClusterStatus status,
     Admin admin,
     Replication replication,
     Optional<LocalCluster> host,
-    List<Path> ours,
+    List<Path> outputFiles,
     Random random) {
 
   String leader() {
     return status.leader();
   }
 
-  /** Members that do not lead, in random order. */
+  /** Returns the members other than the leader, in random order. */
   List<String> followers() {
     var followers = new ArrayList<>(members(status));
     followers.remove(status.leader());
@@ -45,27 +45,31 @@ public record DrillContext(
   }
 
   LocalCluster local() {
-    return host.orElseThrow(() -> new IllegalStateException("refused before"));
+    return host.orElseThrow(() -> new IllegalStateException("this drill requires a local cluster"));
   }
 
-  /** Why no replica can be promoted; empty = there is one primary, which nobody elects. */
-  Optional<String> electsItsLeader() {
+  /**
+   * Returns the reason why a replica cannot be promoted manually, or empty if the cluster has a
+   * single primary that is not chosen by election.
+   */
+  Optional<String> promotionUnsupportedReason() {
     return hasPrimary(status)
         ? Optional.empty()
-        : Optional.of(
-            "the members of this cluster elect their leader; `leader-kill` and `step-down` are for"
-                + " that");
+        : Optional.of("this cluster elects its leader; use `leader-kill` or `step-down` instead");
   }
 
-  Fault primaryDeath(int times) {
-    return new PrimaryKill(leader(), times, electsItsLeader(), local(), replication);
+  Fault primaryKill(int times) {
+    return new PrimaryKill(leader(), times, promotionUnsupportedReason(), local(), replication);
   }
 
   static boolean hasPrimary(ClusterStatus status) {
     return status.mode().startsWith("primary-replica") && voters(status).size() == 1;
   }
 
-  /** Whoever has a vote, or with one primary also its replicas. In the order of their names. */
+  /**
+   * Returns the sorted names of the voters or, if the cluster has a single primary, of the primary
+   * and its replicas.
+   */
   static List<String> members(ClusterStatus status) {
     return hasPrimary(status)
         ? status.nodes().stream().map(NodeStatus::id).sorted().toList()

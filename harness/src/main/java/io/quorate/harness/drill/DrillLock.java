@@ -9,55 +9,60 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Lets one drill at a time break a cluster: two that are each within what it survives can together
- * be more. A key of the cluster itself, bound to a lease, so that it also keeps out drills that are
- * run elsewhere, and goes away with a drill that was killed.
+ * Ensures that only one drill runs against a cluster at a time, because two faults that are each
+ * tolerable can together cause an outage. The lock is a leased key in the cluster itself, so it
+ * also excludes drills on other machines and expires if the drill is killed.
  */
 public final class DrillLock implements AutoCloseable {
   public static final String KEY = "quorate-drill-lock";
 
-  /** Longer than any outage that a drill makes: the lease cannot be renewed meanwhile. */
+  /**
+   * The lease TTL. It must exceed the longest outage that a drill causes, because the lease cannot
+   * be renewed during an outage.
+   */
   private static final Duration TTL = Duration.ofMinutes(2);
 
-  /** Another drill has it. */
+  /** Signals that another drill holds the lock. */
   static final class HeldException extends Exception {
     private static final long serialVersionUID = 1;
 
     private HeldException(String holder) {
       super(
-          "another drill is running, %s. If it was killed, its lock goes within %d s"
+          "another drill is running (%s); if that drill was killed, its lock expires within %d s"
               .formatted(holder, TTL.toSeconds()));
     }
   }
 
   private final QuorateClient client;
-  private final LeaseKeepAlive keeper;
+  private final LeaseKeepAlive keepAlive;
 
-  private DrillLock(QuorateClient client, LeaseKeepAlive keeper) {
+  private DrillLock(QuorateClient client, LeaseKeepAlive keepAlive) {
     this.client = client;
-    this.keeper = keeper;
+    this.keepAlive = keepAlive;
   }
 
-  static DrillLock take(QuorateClient client) throws HeldException {
+  static DrillLock acquire(QuorateClient client) throws HeldException {
     var lease = client.leases().grant(TTL);
-    var me = "process %d since %s".formatted(ProcessHandle.current().pid(), Instant.now());
+    var owner = "process %d since %s".formatted(ProcessHandle.current().pid(), Instant.now());
     try {
-      var _ = client.kv().put(KEY, me, PutOptions.defaults().ifAbsent().withLease(lease.id()));
+      var _ = client.kv().put(KEY, owner, PutOptions.defaults().ifAbsent().withLease(lease.id()));
       return new DrillLock(client, client.leases().autoKeepAlive(lease));
     } catch (PreconditionFailedException e) {
       var _ = client.leases().revoke(lease.id());
-      throw new HeldException(client.kv().get(KEY).valueString().orElse("it has just ended"));
+      throw new HeldException(client.kv().get(KEY).valueString().orElse("it has just finished"));
     }
   }
 
-  /** What cannot be given back now goes with its lease. */
+  /**
+   * Releases the lock. If the lease cannot be revoked, the lock is released when the lease expires.
+   */
   @Override
   public void close() {
-    keeper.close();
+    keepAlive.close();
     try {
-      var _ = client.leases().revoke(keeper.lease().id());
+      var _ = client.leases().revoke(keepAlive.lease().id());
     } catch (QuorateException e) {
-      // It ends by itself.
+      // The lease will expire.
     }
   }
 }

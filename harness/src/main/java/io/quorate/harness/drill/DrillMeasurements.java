@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * All that the recorded history says of a drill. A pure function of the history and the strikes, so
- * that anybody with the file can compute it again.
+ * The measurements of a drill. They depend only on the recorded history and the injected faults, so
+ * they can be reproduced from the history file.
  *
- * @param complaints of the checkers; empty = the history is linearizable
+ * @param violations the violations and inconclusive results reported by the checkers; empty if the
+ *     history is linearizable
  */
 record DrillMeasurements(
     List<Probe> probes,
@@ -19,43 +20,46 @@ record DrillMeasurements(
     FirstWrites firstWrites,
     Requests requests,
     WriteAudit audit,
-    List<String> complaints) {
-  private static final int MOST_COMPLAINTS = 20;
+    List<String> violations) {
+  private static final int MAX_VIOLATIONS = 20;
 
   DrillMeasurements {
     probes = List.copyOf(probes);
-    complaints = List.copyOf(complaints);
+    violations = List.copyOf(violations);
   }
 
-  static DrillMeasurements of(History history, String probeKey, List<InjectedFault> strikes) {
+  static DrillMeasurements of(History history, String probeKey, List<InjectedFault> faults) {
     var probes = Probe.of(history, probeKey);
     return new DrillMeasurements(
         probes,
-        Gaps.of(probes, strikes.getFirst().atNanos()),
-        FirstWrites.of(history, strikes),
+        Gaps.of(probes, faults.getFirst().atNanos()),
+        FirstWrites.of(history, faults),
         Requests.of(history),
         WriteAudit.of(history),
-        complaints(history));
+        violations(history));
   }
 
   boolean linearizable() {
-    return complaints.isEmpty();
+    return violations.isEmpty();
   }
 
-  private static List<String> complaints(History history) {
+  private static List<String> violations(History history) {
     return Checker.all(InitialState.ABSENT).stream()
         .map(checker -> checker.check(history))
         .flatMap(
             report ->
                 Stream.concat(
-                    report.violations().stream().map(DrillMeasurements::sentence),
+                    report.violations().stream().map(DrillMeasurements::describe),
                     report.unknowns().stream()))
-        .limit(MOST_COMPLAINTS)
+        .limit(MAX_VIOLATIONS)
         .toList();
   }
 
-  private static String sentence(Violation violation) {
+  private static String describe(Violation violation) {
     var key = violation.key();
-    return violation.kind() + (key == null ? "" : " of key " + key) + ": " + violation.why();
+    return violation.kind()
+        + (key == null ? "" : " of key " + key)
+        + ": "
+        + violation.explanation();
   }
 }

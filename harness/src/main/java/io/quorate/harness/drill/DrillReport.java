@@ -10,39 +10,46 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a drill found.
+ * The results of a drill and its pass or fail verdict.
  *
- * @param elections those since it began, the newest first, as the cluster recorded them
- * @param replays what the cluster went on without, as an asynchronous primary allows
- * @param troubles what went wrong besides what was measured
+ * @param elections the elections that the cluster recorded during the drill, newest first
+ * @param replays the replays of writes that were rolled back, which asynchronous replication
+ *     permits
+ * @param errors the errors that occurred while running the drill, apart from the measurements
  */
 public record DrillReport(
     Drill drill,
     long seed,
     Duration maxGap,
-    Timestamp began,
-    List<InjectedFault> strikes,
+    Timestamp startTime,
+    List<InjectedFault> faults,
     List<Long> undoneAtNanos,
     List<Election> elections,
-    DrillMeasurements measured,
+    DrillMeasurements measurements,
     String probeKey,
     Path history,
     List<Replay> replays,
-    List<String> troubles) {
+    List<String> errors) {
   public DrillReport {
-    strikes = List.copyOf(strikes);
+    faults = List.copyOf(faults);
     undoneAtNanos = List.copyOf(undoneAtNanos);
     elections = List.copyOf(elections);
     replays = List.copyOf(replays);
-    troubles = List.copyOf(troubles);
+    errors = List.copyOf(errors);
   }
 
-  /** The costliest of the elections: the one whose times are reported. */
+  /**
+   * Returns the election with the longest unavailability, which is the one whose timings are
+   * reported.
+   */
   Optional<Election> election() {
     return elections.stream().max(Comparator.comparingLong(Election::unavailableMs));
   }
 
-  /** Empty = there was no election, or the new leader could not measure it. */
+  /**
+   * Returns the failure detection time, or empty if there was no election or the new leader could
+   * not measure it.
+   */
   Optional<Long> detectedMs() {
     return election().map(Election::detectedMs).filter(ms -> ms >= 0);
   }
@@ -52,11 +59,11 @@ public record DrillReport(
   }
 
   Optional<Long> firstWriteMs() {
-    return measured.firstWrites().worstMs(strikes);
+    return measurements.firstWrites().worstMs(faults);
   }
 
-  /** How many lost writes a former primary has written down. */
-  private long written() {
+  /** Returns the number of rolled-back writes that former primaries saved to rollback files. */
+  private long savedRollbackWrites() {
     return replays.stream().mapToLong(replay -> replay.rollback().operations()).sum();
   }
 
@@ -64,26 +71,26 @@ public record DrillReport(
     return reasons().isEmpty();
   }
 
-  /** Why it did not pass. */
+  /** Returns the reasons why the drill failed, or an empty list if it passed. */
   public List<String> reasons() {
-    var reasons = new ArrayList<>(troubles);
+    var reasons = new ArrayList<>(errors);
     if (firstWriteMs().isEmpty()) reasons.add("no write was acknowledged after the fault");
-    if (measured.gaps().maxMs() > maxGap.toMillis()) {
+    if (measurements.gaps().maxMs() > maxGap.toMillis()) {
       reasons.add(
-          "the client saw a gap of %d ms, more than %s (--max-gap)"
-              .formatted(measured.gaps().maxMs(), DurationFormat.of(maxGap)));
+          "the longest gap between acknowledged writes was %d ms, more than %s (--max-gap)"
+              .formatted(measurements.gaps().maxMs(), DurationFormat.of(maxGap)));
     }
-    if (measured.audit().lost() > written()) {
-      reasons.add(measured.audit().lost() + " acknowledged writes are lost");
+    if (measurements.audit().lost() > savedRollbackWrites()) {
+      reasons.add(measurements.audit().lost() + " acknowledged writes were lost");
     }
-    if (measured.audit().duplicated() > 0) {
-      reasons.add(measured.audit().duplicated() + " writes took effect more often than once");
+    if (measurements.audit().duplicated() > 0) {
+      reasons.add(measurements.audit().duplicated() + " writes were applied more than once");
     }
-    if (!measured.linearizable() && written() == 0) {
-      reasons.add("the history is not linearizable, or unknown");
+    if (!measurements.linearizable() && savedRollbackWrites() == 0) {
+      reasons.add("the history is not linearizable, or the check was inconclusive");
     }
-    if (strikes.stream().anyMatch(InjectedFault::newLeader) && elections.isEmpty()) {
-      reasons.add("the cluster has no record of an election");
+    if (faults.stream().anyMatch(InjectedFault::newLeader) && elections.isEmpty()) {
+      reasons.add("an election was expected, but the cluster did not record one");
     }
     return reasons;
   }

@@ -24,38 +24,48 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One drill, from the first look at the cluster to the report. */
+/**
+ * Runs one drill on the calling thread: checks the cluster's health, injects the faults under load,
+ * cleans up, and builds the report.
+ */
 public final class DrillRun {
-  /** Acknowledged writes of the probe before the first strike, and after each. */
-  private static final int WARM_UP = 20;
+  /** The number of probe writes that must be acknowledged before the first fault is injected. */
+  private static final int WARM_UP_WRITES = 20;
 
-  private static final int AGAIN = 20;
-  private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(60);
+  /** The number of probe writes that must be acknowledged after each fault. */
+  private static final int RECOVERY_WRITES = 20;
 
-  /** How long the load goes on with the fault, once writes are acknowledged again, and without. */
-  private static final Duration LINGER = Duration.ofSeconds(1);
-
-  /** For how long a cluster that is not whole is asked again before the first strike. */
-  private static final Duration FOUND = Duration.ofSeconds(5);
-
-  /** And between strikes. */
-  private static final Duration SETTLED = Duration.ofSeconds(10);
-
-  private static final Duration WHOLE_AGAIN = Duration.ofSeconds(90);
-  private static final Duration RECORDED = Duration.ofSeconds(5);
-  private static final Duration DELETION = Duration.ofSeconds(30);
-  private static final int ELECTIONS = 50;
-  private static final long LOOK_MS = 50;
+  private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * What is asked for.
-   *
-   * @param plan the faults, chosen from what is found
-   * @param timeout of each call of the load
-   * @param history file to be made
-   * @param progress is told what happens, for people
+   * How long the workload continues after writes have resumed under a fault, and again after the
+   * last fault is reverted.
    */
-  public record Order(
+  private static final Duration LINGER = Duration.ofSeconds(1);
+
+  /** How long the initial checks wait for the cluster to become healthy. */
+  private static final Duration INITIAL_CHECK_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * How long the checks during the drill wait for the cluster to become ready for the next fault.
+   */
+  private static final Duration NEXT_FAULT_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration ELECTION_RECORD_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration DELETE_TIMEOUT = Duration.ofSeconds(30);
+  private static final int MAX_ELECTIONS = 50;
+  private static final long POLL_INTERVAL_MS = 50;
+
+  /**
+   * The parameters of a drill run.
+   *
+   * @param plan the function that chooses the faults from the current cluster state
+   * @param timeout the timeout of each workload request
+   * @param history the history file to create
+   * @param progress the consumer of human-readable progress messages
+   */
+  public record Config(
       Drill drill,
       Function<DrillContext, List<Fault>> plan,
       long seed,
@@ -64,62 +74,65 @@ public final class DrillRun {
       List<String> endpoints,
       Optional<LocalCluster> host,
       Path history,
-      List<Path> ours,
+      List<Path> outputFiles,
       Consumer<String> progress) {}
 
-  private final Order order;
+  private final Config config;
   private final QuorateClient cluster;
   private final ClusterHealth health;
-  private final CleanupStack undo = new CleanupStack();
+  private final CleanupStack cleanup = new CleanupStack();
   private final String prefix = "quorate-drill/" + UUID.randomUUID() + "/";
-  private final Timestamp began = Timestamp.now();
-  private final List<InjectedFault> strikes = new ArrayList<>();
+  private final Timestamp startTime = Timestamp.now();
+  private final List<InjectedFault> injectedFaults = new ArrayList<>();
   private final List<Long> undoneAt = new ArrayList<>();
   private final List<Replay> replays = new ArrayList<>();
-  private final List<String> troubles = new ArrayList<>();
+  private final List<String> errors = new ArrayList<>();
 
-  private DrillRun(Order order, QuorateClient cluster) {
-    this.order = order;
+  private DrillRun(Config config, QuorateClient cluster) {
+    this.config = config;
     this.cluster = cluster;
     this.health = new ClusterHealth(cluster.admin());
   }
 
-  /** Does it. */
-  public static DrillReport of(Order order) throws Exception {
-    var builder = QuorateClient.builder().endpoints(order.endpoints()).timeout(order.timeout());
+  /** Runs a drill and returns its report. */
+  public static DrillReport of(Config config) throws Exception {
+    var builder = QuorateClient.builder().endpoints(config.endpoints()).timeout(config.timeout());
     try (var cluster = builder.clientName("quorate-drill-admin").build()) {
-      return new DrillRun(order, cluster).run();
+      return new DrillRun(config, cluster).run();
     }
   }
 
   private DrillReport run() throws Exception {
-    var status = settled(List.of(), FOUND);
+    var status = awaitHealthy(List.of(), INITIAL_CHECK_TIMEOUT);
     requireOkToStop(plan(status).getFirst());
     try (var _ = lock()) {
-      withLoad(status);
+      runUnderLoad(status);
     }
-    if (strikes.isEmpty()) throw HarnessException.failed(String.join("; ", troubles));
+    if (injectedFaults.isEmpty()) throw HarnessException.failed(String.join("; ", errors));
     return report(status.term());
   }
 
   private DrillLock lock() {
     try {
-      return DrillLock.take(cluster);
+      return DrillLock.acquire(cluster);
     } catch (DrillLock.HeldException e) {
-      throw refused("is refused, " + e.getMessage());
+      throw rejection("was not started: " + e.getMessage());
     }
   }
 
-  /** The faults for a cluster as it is now: whoever leads may have changed. */
+  /**
+   * Plans the faults from the given status, since the leader may have changed after an earlier
+   * plan.
+   */
   private List<Fault> plan(ClusterStatus status) throws Exception {
-    var random = new Random(order.seed());
-    var surroundings =
+    var random = new Random(config.seed());
+    var context =
         new DrillContext(
-            status, admin(), cluster.replication(), order.host(), order.ours(), random);
-    var faults = order.plan().apply(surroundings);
+            status, admin(), cluster.replication(), config.host(), config.outputFiles(), random);
+    var faults = config.plan().apply(context);
     for (var fault : faults) {
-      var refusal = fault.refusal();
-      if (refusal.isPresent()) throw refused("cannot be done here: " + refusal.get());
+      var reason = fault.unsupportedReason();
+      if (reason.isPresent()) throw rejection("cannot run here: " + reason.get());
     }
     return faults;
   }
@@ -128,198 +141,216 @@ public final class DrillRun {
     return cluster.admin();
   }
 
-  private HarnessException refused(String why) {
-    return new HarnessException(HarnessException.Kind.REFUSED, order.drill() + " " + why);
+  private HarnessException rejection(String reason) {
+    return new HarnessException(HarnessException.Kind.REFUSED, config.drill() + " " + reason);
   }
 
   /**
-   * The status in which all was well. A node may have just come back, and leadership may be
-   * changing: neither is a reason to refuse, nor that one of the nodes asked does not know it yet.
+   * Waits until the cluster is healthy and returns its status. Waiting avoids rejecting a drill
+   * merely because a node has just restarted, leadership is changing, or the queried node has an
+   * outdated view.
    */
-  private ClusterStatus settled(List<String> voters, Duration timeout) throws InterruptedException {
-    var found = health.await(voters, timeout);
-    if (found.status().isEmpty()) {
-      throw refused(
-          "is refused, the cluster could not afford it: "
-              + found.trouble()
-              + ". Nothing was done to it");
+  private ClusterStatus awaitHealthy(List<String> voters, Duration timeout)
+      throws InterruptedException {
+    var result = health.await(voters, timeout);
+    if (result.status().isEmpty()) {
+      throw rejection(
+          "requires a healthy cluster: " + result.problem() + "; no fault was injected");
     }
-    return found.status().get();
+    return result.status().get();
   }
 
   private void requireOkToStop(Fault fault) throws InterruptedException {
     if (!fault.stopsNode()) return;
-    var danger = health.awaitSafe(fault.node(), FOUND);
-    if (danger.isPresent()) {
-      throw refused("is refused, it would stop the cluster: " + danger.get());
+    var unsafeReason = health.awaitSafe(fault.node(), INITIAL_CHECK_TIMEOUT);
+    if (unsafeReason.isPresent()) {
+      throw rejection("would make the cluster unavailable: " + unsafeReason.get());
     }
   }
 
-  private void withLoad(ClusterStatus before) throws Exception {
-    var hook = new Thread(this::interrupted, "drill-undo");
+  private void runUnderLoad(ClusterStatus before) throws Exception {
+    var hook = new Thread(this::onShutdown, "drill-undo");
     Runtime.getRuntime().addShutdownHook(hook);
     var client =
         QuorateClient.builder()
-            .endpoints(order.endpoints())
-            .timeout(order.timeout())
+            .endpoints(config.endpoints())
+            .timeout(config.timeout())
             .clientName("quorate-drill")
             .writeConcern(WriteConcern.COMMITTED)
-            .recordHistory(order.history())
+            .recordHistory(config.history())
             .build();
-    var load = new Workload(client, prefix, order.seed());
+    var load = new Workload(client, prefix, config.seed());
     try {
-      undo.push("delete the keys under " + prefix, this::deleteKeys);
-      var loadEntry = undo.push("stop the load", () -> stop(load));
+      cleanup.push("delete the keys under " + prefix, this::deleteKeys);
+      var loadEntry = cleanup.push("stop the workload", () -> stop(load));
       load.start();
       warmUp(load);
       var voters = DrillContext.members(before);
-      for (var fault : plan(settled(voters, SETTLED))) play(fault, load, voters);
+      for (var fault : plan(awaitHealthy(voters, NEXT_FAULT_TIMEOUT)))
+        runFault(fault, load, voters);
       Thread.sleep(LINGER);
-      undo.run(loadEntry);
+      cleanup.run(loadEntry);
       load.readAll();
-      if (before.replication().filter(rule -> rule.mode().equals("async")).isPresent()) replay();
+      if (before
+          .replication()
+          .filter(replicationStatus -> replicationStatus.mode().equals("async"))
+          .isPresent()) replay();
     } catch (QuorateException e) {
-      troubles.add(String.valueOf(e.getMessage()));
+      errors.add(String.valueOf(e.getMessage()));
     } finally {
-      troubles.addAll(undo.all());
+      errors.addAll(cleanup.runAll());
       client.close();
       removeHook(hook);
     }
   }
 
-  /** What an asynchronous primary had alone: before the drill's keys are deleted. */
+  /**
+   * Replays the writes that were rolled back because only an asynchronous primary had stored them.
+   * Must run before the drill's keys are deleted.
+   */
   private void replay() {
     try {
       var _ = cluster.kv().get(prefix);
     } catch (WriteLostException e) {
-      // The drill's own lock was in the tail. That is told once.
+      // The write of the drill's own lock was rolled back. The client reports this only once.
     }
     var replication = cluster.replication();
     for (var rollback : replication.rollbacks()) {
-      if (!rollback.replayed() && rollback.written().isAfter(began.wall())) {
+      if (!rollback.replayed() && rollback.written().isAfter(startTime.wall())) {
         replays.add(new Replay(rollback, replication.replay(rollback).size()));
       }
     }
   }
 
-  private void interrupted() {
-    undo.all().forEach(order.progress());
+  private void onShutdown() {
+    cleanup.runAll().forEach(config.progress());
   }
 
   private static void removeHook(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // It is running: we are being ended.
+      // The JVM is shutting down, so the hook is already running.
     }
   }
 
   private void warmUp(Workload load) throws InterruptedException {
     var start = new InjectedFault("", false, false, System.nanoTime());
-    if (!load.awaitAcknowledged(WARM_UP, start, WARM_UP_LIMIT)) {
+    if (!load.awaitAcknowledged(WARM_UP_WRITES, start, WARM_UP_TIMEOUT)) {
       throw new HarnessException(
           HarnessException.Kind.UNHEALTHY,
-          "%d writes were not acknowledged within %s; nothing was done to the cluster"
-              .formatted(WARM_UP, DurationFormat.of(WARM_UP_LIMIT)));
+          "fewer than %d warm-up writes were acknowledged within %s; no fault was injected"
+              .formatted(WARM_UP_WRITES, DurationFormat.of(WARM_UP_TIMEOUT)));
     }
   }
 
-  private void play(Fault fault, Workload load, List<String> voters) throws Exception {
-    var danger =
-        fault.stopsNode() ? health.awaitSafe(fault.node(), SETTLED) : Optional.<String>empty();
-    if (danger.isPresent()) {
-      troubles.add(
-          "%s was not struck, it would have stopped the cluster: %s"
-              .formatted(fault.node(), danger.get()));
+  private void runFault(Fault fault, Workload load, List<String> voters) throws Exception {
+    var unsafeReason =
+        fault.stopsNode()
+            ? health.awaitSafe(fault.node(), NEXT_FAULT_TIMEOUT)
+            : Optional.<String>empty();
+    if (unsafeReason.isPresent()) {
+      errors.add(
+          "skipped the fault on %s because it would have made the cluster unavailable: %s"
+              .formatted(fault.node(), unsafeReason.get()));
       return;
     }
-    var undoing = undo.push("undo the fault at " + fault.node(), fault::undo);
-    undo.act(fault::prepare);
-    var led = admin().status().leader().equals(fault.node());
-    order.progress().accept("striking " + fault.node() + (led ? ", which leads" : ""));
-    var strike = strike(fault, led);
-    if (!load.awaitAcknowledged(AGAIN, strike, fault.longest())) {
-      order
+    var cleanupEntry = cleanup.push("revert the fault on " + fault.node(), fault::undo);
+    cleanup.runIfOpen(fault::prepare);
+    var wasLeader = admin().status().leader().equals(fault.node());
+    config
+        .progress()
+        .accept("injecting a fault on " + fault.node() + (wasLeader ? " (leader)" : ""));
+    var injected = inject(fault, wasLeader);
+    if (!load.awaitAcknowledged(RECOVERY_WRITES, injected, fault.maxDuration())) {
+      config
           .progress()
-          .accept("no write was acknowledged for " + DurationFormat.of(fault.longest()));
+          .accept("no write was acknowledged for " + DurationFormat.of(fault.maxDuration()));
     }
     Thread.sleep(LINGER);
-    undo.run(undoing);
+    cleanup.run(cleanupEntry);
     undoneAt.add(System.nanoTime());
-    order.progress().accept("undone, waiting for all voters");
-    var found = health.await(voters, WHOLE_AGAIN);
-    if (found.status().isEmpty()) {
-      troubles.add(
-          "the cluster was not whole again %s after the fault was undone: %s"
-              .formatted(DurationFormat.of(WHOLE_AGAIN), found.trouble()));
+    config.progress().accept("fault reverted; waiting for all voters to recover");
+    var result = health.await(voters, RECOVERY_TIMEOUT);
+    if (result.status().isEmpty()) {
+      errors.add(
+          "the cluster did not recover within %s after the fault was reverted: %s"
+              .formatted(DurationFormat.of(RECOVERY_TIMEOUT), result.problem()));
     }
   }
 
-  private InjectedFault strike(Fault fault, boolean led) throws Exception {
-    undo.act(
+  private InjectedFault inject(Fault fault, boolean wasLeader) throws Exception {
+    cleanup.runIfOpen(
         () -> {
-          var newLeader = led && fault.endsLeadership();
+          var newLeader = wasLeader && fault.endsLeadership();
           var before = System.nanoTime();
-          fault.strike();
-          var at = fault.grows() ? System.nanoTime() : before;
-          strikes.add(new InjectedFault(fault.node(), led, newLeader, at, fault.promotedNanos()));
+          fault.inject();
+          var at = fault.isGradual() ? System.nanoTime() : before;
+          injectedFaults.add(
+              new InjectedFault(fault.node(), wasLeader, newLeader, at, fault.promotedNanos()));
         });
-    return strikes.getLast();
+    return injectedFaults.getLast();
   }
 
   private void stop(Workload load) throws InterruptedException {
     load.stop();
-    var unsettled = load.settle();
-    if (unsettled > 0) {
-      troubles.add(
-          "%d writes of unknown outcome could not be settled; they may yet appear under %s"
-              .formatted(unsettled, prefix));
+    var unresolved = load.resolveUnknownWrites();
+    if (unresolved > 0) {
+      errors.add(
+          "%d writes with an unknown outcome could not be resolved and may still appear under %s"
+              .formatted(unresolved, prefix));
     }
   }
 
   private void deleteKeys() {
-    var _ = cluster.kv().withTimeout(DELETION).deletePrefix(prefix);
+    var _ = cluster.kv().withTimeout(DELETE_TIMEOUT).deletePrefix(prefix);
   }
 
   private DrillReport report(long termBefore) throws IOException, InterruptedException {
     var probeKey = Workload.probeKey(prefix);
-    var history = History.read(order.history());
-    var measured = DrillMeasurements.of(history, probeKey, strikes);
-    if (!replays.isEmpty()) checkWrittenDown(history);
+    var history = History.read(config.history());
+    var measurements = DrillMeasurements.of(history, probeKey, injectedFaults);
+    if (!replays.isEmpty()) checkRollbackFiles(history);
     return new DrillReport(
-        order.drill(),
-        order.seed(),
-        order.maxGap(),
-        began,
-        strikes,
+        config.drill(),
+        config.seed(),
+        config.maxGap(),
+        startTime,
+        injectedFaults,
         undoneAt,
         electionsSince(termBefore),
-        measured,
+        measurements,
         probeKey,
-        order.history(),
+        config.history(),
         replays,
-        troubles);
+        errors);
   }
 
-  /** That as many are written down as are lost does not make them the same. */
-  private void checkWrittenDown(History history) throws IOException {
-    var named = new HashSet<WriteAudit.Put>();
-    for (var replay : replays) named.addAll(replay.puts());
-    var unnamed = WriteAudit.lostBesides(named, history);
-    if (unnamed > 0) {
-      troubles.add(unnamed + " acknowledged writes are lost and not written down");
+  /**
+   * Verifies that every lost write is in a rollback file. Equal counts alone would not prove that
+   * they are the same writes.
+   */
+  private void checkRollbackFiles(History history) throws IOException {
+    var saved = new HashSet<WriteAudit.Put>();
+    for (var replay : replays) saved.addAll(replay.puts());
+    var unsaved = WriteAudit.lostExcluding(saved, history);
+    if (unsaved > 0) {
+      errors.add(unsaved + " acknowledged writes were lost and are not in any rollback file");
     }
   }
 
-  /** The record of an election is logged a moment after it. */
+  /**
+   * Returns the elections after the given term. Waits briefly if one is expected, because the
+   * cluster records an election shortly after it completes.
+   */
   private List<Election> electionsSince(long term) throws InterruptedException {
-    var expected = strikes.stream().anyMatch(InjectedFault::newLeader);
-    var deadline = System.nanoTime() + RECORDED.toNanos();
+    var expected = injectedFaults.stream().anyMatch(InjectedFault::newLeader);
+    var deadline = System.nanoTime() + ELECTION_RECORD_TIMEOUT.toNanos();
     while (true) {
-      var all = admin().elections(ELECTIONS);
+      var all = admin().elections(MAX_ELECTIONS);
       var since = all.stream().filter(election -> election.term() > term).toList();
       if (!since.isEmpty() || !expected || System.nanoTime() > deadline) return since;
-      Thread.sleep(LOOK_MS);
+      Thread.sleep(POLL_INTERVAL_MS);
     }
   }
 }

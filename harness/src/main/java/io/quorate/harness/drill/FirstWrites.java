@@ -7,46 +7,51 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * From each strike to the first write that was acknowledged after it: by another leader, where the
- * strike ended a leadership; else the first one that was invoked after it.
+ * The time of the first acknowledged write after each fault. If the fault forces a leader change,
+ * this is the first write acknowledged by a different node; otherwise it is the first write invoked
+ * after the fault.
  *
- * @param all one for each strike; empty = there was none
+ * @param all the acknowledgment time for each fault, in nanoseconds on the history's clock; an
+ *     element is empty if no write followed the fault
  */
 record FirstWrites(List<Optional<Long>> all) {
   FirstWrites {
     all = List.copyOf(all);
   }
 
-  /** In nanoseconds of the history's clock, when it was acknowledged. */
-  static FirstWrites of(History history, List<InjectedFault> strikes) {
+  /** Finds the first acknowledged write after each fault in the history. */
+  static FirstWrites of(History history, List<InjectedFault> faults) {
     var writes =
         history.operations().stream()
-            .filter(each -> each.ok() && each.mutates())
+            .filter(operation -> operation.ok() && operation.mutates())
             .sorted(Comparator.comparingLong(Operation::returnedAt))
             .toList();
-    return new FirstWrites(strikes.stream().map(strike -> after(strike, writes)).toList());
+    return new FirstWrites(faults.stream().map(fault -> after(fault, writes)).toList());
   }
 
-  private static Optional<Long> after(InjectedFault strike, List<Operation> writes) {
+  private static Optional<Long> after(InjectedFault fault, List<Operation> writes) {
     return writes.stream()
-        .filter(write -> counts(write, strike))
+        .filter(write -> isAfterFault(write, fault))
         .map(Operation::returnedAt)
         .findFirst();
   }
 
-  private static boolean counts(Operation write, InjectedFault strike) {
-    return strike.newLeader()
-        ? write.returnedAt() >= strike.atNanos() && !strike.node().equals(write.details().node())
-        : write.invokedAt() >= strike.atNanos();
+  private static boolean isAfterFault(Operation write, InjectedFault fault) {
+    return fault.newLeader()
+        ? write.returnedAt() >= fault.atNanos() && !fault.node().equals(write.details().node())
+        : write.invokedAt() >= fault.atNanos();
   }
 
-  /** The longest wait; empty when one of the strikes was followed by no write. */
-  Optional<Long> worstMs(List<InjectedFault> strikes) {
+  /**
+   * Returns the longest delay from a fault to its first write, or empty if any fault was not
+   * followed by an acknowledged write.
+   */
+  Optional<Long> worstMs(List<InjectedFault> faults) {
     var worst = 0L;
-    for (var i = 0; i < strikes.size(); i++) {
+    for (var i = 0; i < faults.size(); i++) {
       var at = all.get(i);
       if (at.isEmpty()) return Optional.empty();
-      worst = Math.max(worst, at.get() - strikes.get(i).atNanos());
+      worst = Math.max(worst, at.get() - faults.get(i).atNanos());
     }
     return Optional.of(Millis.of(worst));
   }

@@ -4,41 +4,42 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How long the probe had to wait from one acknowledgement to the next, from the last one before the
- * first strike to the end of the drill.
+ * The intervals between consecutive acknowledged probe writes, from the last acknowledgment before
+ * the first fault to the end of the drill.
  *
- * @param all in the order in which they were
+ * @param all the gaps in chronological order
  */
 record Gaps(List<Gap> all) {
   Gaps {
     all = List.copyOf(all);
   }
 
-  /** Between two acknowledgements, on the clock of the history. */
+  /** The interval between two acknowledgments, on the history's clock. */
   record Gap(long fromNanos, long toNanos) {
     long nanos() {
       return toNanos - fromNanos;
     }
   }
 
-  static Gaps of(List<Probe> probes, long firstStrike) {
+  static Gaps of(List<Probe> probes, long firstFaultNanos) {
     var gaps = new ArrayList<Gap>();
     var last = Long.MIN_VALUE;
     for (var probe : probes) {
       if (!probe.acknowledged()) continue;
-      if (last != Long.MIN_VALUE && probe.endNanos() > firstStrike) {
+      if (last != Long.MIN_VALUE && probe.endNanos() > firstFaultNanos) {
         gaps.add(new Gap(last, probe.endNanos()));
       }
       last = probe.endNanos();
     }
-    // The last was not acknowledged: the gap is at least as long as the probe went on.
+    // If the last write was not acknowledged, the final gap lasts at least until the probe
+    // stopped.
     if (last != Long.MIN_VALUE && probes.getLast().endNanos() > last) {
       gaps.add(new Gap(last, probes.getLast().endNanos()));
     }
     return new Gaps(gaps);
   }
 
-  /** Half of them were no longer. 0 when there is none. */
+  /** Returns the median gap in milliseconds, or 0 if there are no gaps. */
   long p50Ms() {
     if (all.isEmpty()) return 0;
     var sorted = all.stream().map(Gap::nanos).sorted().toList();

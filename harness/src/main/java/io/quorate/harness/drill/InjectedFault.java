@@ -3,17 +3,18 @@ package io.quorate.harness.drill;
 import java.util.OptionalLong;
 
 /**
- * The moment at which a fault began.
+ * Records when and where a fault was injected.
  *
- * @param node that was struck
- * @param led whether it led then
- * @param newLeader whether another must lead before a write can be acknowledged
- * @param atNanos on the clock of the history
- * @param promotedNanos when a promotion was asked for after it, on that clock
+ * @param node the name of the affected node
+ * @param wasLeader whether the node was the leader at that time
+ * @param newLeader whether a new leader is needed before writes can be acknowledged again
+ * @param atNanos the injection time on the history's clock
+ * @param promotedNanos the time at which a promotion was requested after the fault, on the same
+ *     clock
  */
 public record InjectedFault(
-    String node, boolean led, boolean newLeader, long atNanos, OptionalLong promotedNanos) {
-  InjectedFault(String node, boolean led, boolean newLeader, long atNanos) {
-    this(node, led, newLeader, atNanos, OptionalLong.empty());
+    String node, boolean wasLeader, boolean newLeader, long atNanos, OptionalLong promotedNanos) {
+  InjectedFault(String node, boolean wasLeader, boolean newLeader, long atNanos) {
+    this(node, wasLeader, newLeader, atNanos, OptionalLong.empty());
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.harness.drill;
 
-/** Milliseconds, rounded to the nearest. */
+/** Converts nanoseconds to the nearest millisecond. */
 final class Millis {
   private Millis() {}
 

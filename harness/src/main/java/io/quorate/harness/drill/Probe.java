@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One write of the probe, as recorded.
+ * One recorded write of the probe, the client thread that writes a single key sequentially to
+ * measure availability.
  *
- * @param endNanos when it was answered; of one that was not, when the next one began
+ * @param endNanos the time of the response or, if there was none, the start of the next write
  */
 record Probe(long invokedNanos, long endNanos, boolean acknowledged) {
 
   static List<Probe> of(History history, String key) {
     var writes =
         history.byKey().getOrDefault(key, List.of()).stream()
-            .filter(each -> each.f().equals(OperationKind.WRITE))
+            .filter(operation -> operation.f().equals(OperationKind.WRITE))
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
     return IntStream.range(0, writes.size())

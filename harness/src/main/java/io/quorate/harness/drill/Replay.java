@@ -10,12 +10,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes that the cluster went on without, written again.
+ * The result of replaying writes that were rolled back in a failover.
  *
- * @param left the number of records that replay skipped
+ * @param skipped the number of records that the replay skipped
  */
-record Replay(Rollback rollback, int left) {
-  /** As the file on the node has them; none if that is on another machine. */
+record Replay(Rollback rollback, int skipped) {
+  /**
+   * Returns the writes in the node's rollback file, or an empty list if the file is on another
+   * machine.
+   */
   List<WriteAudit.Put> puts() throws IOException {
     var file = Path.of(rollback.file());
     var puts = new ArrayList<WriteAudit.Put>();

@@ -7,13 +7,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Where a report is written, in the form that the file's name asks for. */
-public record ReportFile(Path path, Function<DrillReport, String> form) {
+/** The output file of a drill report, with the format chosen by its extension. */
+public record ReportFile(Path path, Function<DrillReport, String> formatter) {
 
-  /** Empty when the name asks for no known form, or its folder does not exist. */
+  /**
+   * Returns the report file for a path, or empty if the extension is unsupported or the parent
+   * directory does not exist.
+   */
   public static Optional<ReportFile> of(Path path) {
-    var folder = path.toAbsolutePath().getParent();
-    if (folder == null || !Files.isDirectory(folder)) return Optional.empty();
+    var directory = path.toAbsolutePath().getParent();
+    if (directory == null || !Files.isDirectory(directory)) return Optional.empty();
     var name = path.toString();
     if (name.endsWith(".html")) return Optional.of(new ReportFile(path, ReportHtml::of));
     if (name.endsWith(".json")) return Optional.of(new ReportFile(path, ReportFile::json));
@@ -25,6 +28,6 @@ public record ReportFile(Path path, Function<DrillReport, String> form) {
   }
 
   public void write(DrillReport report) throws IOException {
-    Files.writeString(path, form.apply(report));
+    Files.writeString(path, formatter.apply(report));
   }
 }

@@ -2,7 +2,9 @@ package io.quorate.harness.drill;
 
 import java.util.stream.Collectors;
 
-/** A report as one page that needs nothing else: the table, and the timeline as a picture. */
+/**
+ * Renders a drill report as a self-contained HTML page with a timeline chart and a results table.
+ */
 final class ReportHtml {
   private ReportHtml() {}
 
@@ -28,7 +30,7 @@ final class ReportHtml {
     <head>
     <meta charset="utf-8">
     <meta name="viewport" content="width=device-width, initial-scale=1">
-    <title>drill %s: %s</title>
+    <title>Quorate drill %s: %s</title>
     <style>
     %s</style>
     </head>
@@ -51,19 +53,19 @@ final class ReportHtml {
             list(report.reasons()),
             new Timeline(report).svg(),
             ReportText.rows(report).stream().map(ReportHtml::row).collect(Collectors.joining()),
-            list(report.measured().complaints()));
+            list(report.measurements().violations()));
   }
 
-  private static String list(java.util.List<String> sentences) {
-    if (sentences.isEmpty()) return "";
-    return sentences.stream()
-        .map(each -> "<li>" + escape(each) + "</li>\n")
+  private static String list(java.util.List<String> items) {
+    if (items.isEmpty()) return "";
+    return items.stream()
+        .map(item -> "<li>" + escape(item) + "</li>\n")
         .collect(Collectors.joining("", "<ul class=\"failed\">\n", "</ul>\n"));
   }
 
   private static String row(ReportText.Row row) {
     return "<tr><td>%s</td><td>%s</td><td>%s</td></tr>\n"
-        .formatted(escape(row.name()), escape(row.value()), escape(row.meaning()));
+        .formatted(escape(row.name()), escape(row.value()), escape(row.explanation()));
   }
 
   static String escape(String text) {

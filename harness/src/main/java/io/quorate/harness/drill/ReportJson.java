@@ -5,13 +5,16 @@ import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A report for scripts. Its names are a contract: add, never rename. */
+/**
+ * Renders a drill report as JSON. Scripts depend on the field names, so fields may be added but
+ * never renamed.
+ */
 public final class ReportJson {
   private ReportJson() {}
 
   public static Json.Fields of(DrillReport report) {
-    var gaps = report.measured().gaps();
-    var requests = report.measured().requests();
+    var gaps = report.measurements().gaps();
+    var requests = report.measurements().requests();
     return Json.fields()
         .add("drill", report.drill().toString())
         .add("seed", report.seed())
@@ -26,40 +29,40 @@ public final class ReportJson {
                 .add("failed", requests.failed())
                 .add("unknown", requests.unknown())
                 .add("retried", requests.retried()))
-        .add("acknowledged_lost", report.measured().audit().lost())
-        .add("duplicated", report.measured().audit().duplicated())
-        .add("linearizable", report.measured().linearizable())
+        .add("acknowledged_lost", report.measurements().audit().lost())
+        .add("duplicated", report.measurements().audit().duplicated())
+        .add("linearizable", report.measurements().linearizable())
         .add("passed", report.passed())
         .add("reasons", report.reasons())
         .add("max_gap_ms", report.maxGap().toMillis())
-        .add("began", report.began().wall().toString())
-        .add("strikes", strikes(report))
+        .add("began", report.startTime().wall().toString())
+        .add("strikes", faults(report))
         .add("elections", report.elections().stream().map(ReportJson::election).toList())
-        .add("complaints", report.measured().complaints())
+        .add("complaints", report.measurements().violations())
         .add("rollbacks", report.replays().stream().map(ReportJson::replay).toList())
         .add("probe_key", report.probeKey())
         .add("history", report.history().toString());
   }
 
-  private static List<Json.Fields> strikes(DrillReport report) {
+  private static List<Json.Fields> faults(DrillReport report) {
     var all = new ArrayList<Json.Fields>();
-    for (var i = 0; i < report.strikes().size(); i++) {
-      var strike = report.strikes().get(i);
-      var first = report.measured().firstWrites().all().get(i);
+    for (var i = 0; i < report.faults().size(); i++) {
+      var fault = report.faults().get(i);
+      var first = report.measurements().firstWrites().all().get(i);
       var fields =
           Json.fields()
-              .add("node", strike.node())
-              .add("led", strike.led())
-              .add("new_leader", strike.newLeader())
-              .add("time", report.began().wall(strike.atNanos()).toString())
-              .add("time_ns", strike.atNanos())
-              .add(
-                  "first_write_ms", first.map(at -> Millis.of(at - strike.atNanos())).orElse(null));
-      strike
+              .add("node", fault.node())
+              .add("led", fault.wasLeader())
+              .add("new_leader", fault.newLeader())
+              .add("time", report.startTime().wall(fault.atNanos()).toString())
+              .add("time_ns", fault.atNanos())
+              .add("first_write_ms", first.map(at -> Millis.of(at - fault.atNanos())).orElse(null));
+      fault
           .promotedNanos()
           .ifPresent(
-              asked ->
-                  fields.add("promotion_ms", first.map(at -> Millis.of(at - asked)).orElse(null)));
+              requestedAt ->
+                  fields.add(
+                      "promotion_ms", first.map(at -> Millis.of(at - requestedAt)).orElse(null)));
       all.add(fields);
     }
     return all;
@@ -71,7 +74,7 @@ public final class ReportJson {
         .add("node", replay.rollback().node())
         .add("operations", replay.rollback().operations())
         .add("keys", replay.rollback().keys())
-        .add("left", replay.left());
+        .add("left", replay.skipped());
   }
 
   private static Json.Fields election(Election election) {

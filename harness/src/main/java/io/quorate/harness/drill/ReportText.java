@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** A report for people, line by line: what was measured, and by whom. */
+/** Renders a drill report as a text table that shows each measurement and its source. */
 public final class ReportText {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT);
@@ -21,12 +21,12 @@ public final class ReportText {
     lines.add(heading(report));
     report.reasons().forEach(reason -> lines.add("  " + reason));
     rows(report).forEach(row -> lines.add(row.toString()));
-    report.measured().complaints().forEach(each -> lines.add("  " + each));
+    report.measurements().violations().forEach(violation -> lines.add("  " + violation));
     return String.join("\n", lines) + "\n";
   }
 
   static String heading(DrillReport report) {
-    return "drill %s: %s (a gap of at most %s is allowed; seed %d)"
+    return "drill %s: %s (max allowed gap %s, seed %d)"
         .formatted(
             report.drill(),
             report.passed() ? "PASSED" : "FAILED",
@@ -34,70 +34,74 @@ public final class ReportText {
             report.seed());
   }
 
-  /** A name, what was found, and what that means. */
-  record Row(String name, String value, String meaning) {
+  /** A table row with the name of a measurement, its value and an explanation. */
+  record Row(String name, String value, String explanation) {
     @Override
     public String toString() {
-      return "%-12s %-28s %s".formatted(name, value, meaning).stripTrailing();
+      return "%-12s %-28s %s".formatted(name, value, explanation).stripTrailing();
     }
   }
 
   static List<Row> rows(DrillReport report) {
     var rows = new ArrayList<Row>();
-    for (var strike : report.strikes()) {
-      var time = TIME.format(report.began().wall(strike.atNanos()).atZone(ZoneId.systemDefault()));
+    for (var fault : report.faults()) {
+      var time =
+          TIME.format(report.startTime().wall(fault.atNanos()).atZone(ZoneId.systemDefault()));
       rows.add(
-          new Row("struck", strike.node() + (strike.led() ? ", which led" : ""), "at " + time));
+          new Row(
+              "fault",
+              fault.node() + (fault.wasLeader() ? " (leader)" : ""),
+              "injected at " + time));
     }
     rows.add(
         new Row(
             "detected",
             ms(report.detectedMs()),
-            "last sign of the leader → another stands for election (the cluster's record)"));
+            "last contact with the leader → election started (reported by the cluster)"));
     rows.add(
         new Row(
             "elected",
             ms(report.electedMs()),
-            "from there → it is elected (the cluster's record)"));
+            "election started → new leader elected (reported by the cluster)"));
     rows.add(
         new Row(
             "first write",
             ms(report.firstWriteMs()),
-            "the fault → a write is acknowledged (the history)"));
-    var gaps = report.measured().gaps();
+            "fault injected → first acknowledged write (measured by the client)"));
+    var gaps = report.measurements().gaps();
     rows.add(
         new Row(
             "client gap",
             "p50 %d ms, max %d ms".formatted(gaps.p50Ms(), gaps.maxMs()),
-            "one acknowledged write → the next, of one client (the history)"));
-    var requests = report.measured().requests();
+            "time between consecutive acknowledged writes (measured by the client)"));
+    var requests = report.measurements().requests();
     rows.add(
         new Row(
             "requests",
             "%,d ok, %,d failed".formatted(requests.ok(), requests.failed()),
-            "%,d of unknown outcome, %,d retried"
+            "%,d with unknown outcome, %,d retried"
                 .formatted(requests.unknown(), requests.retried())));
-    var audit = report.measured().audit();
+    var audit = report.measurements().audit();
     rows.add(
         new Row(
             "writes",
             "%,d lost, %,d applied twice".formatted(audit.lost(), audit.duplicated()),
-            "of those that were acknowledged"));
+            "among acknowledged writes"));
     for (var replay : report.replays()) {
       rows.add(
           new Row(
-              "written down",
-              "%,d writes of %,d keys"
+              "rolled back",
+              "%,d writes to %,d keys"
                   .formatted(replay.rollback().operations(), replay.rollback().keys()),
-              "that only %s had; replayed but for %,d keys"
-                  .formatted(replay.rollback().node(), replay.left())));
+              "stored only on %s; replayed, with %,d keys skipped"
+                  .formatted(replay.rollback().node(), replay.skipped())));
     }
-    rows.add(new Row("linearizable", report.measured().linearizable() ? "yes" : "NO", ""));
+    rows.add(new Row("linearizable", report.measurements().linearizable() ? "yes" : "NO", ""));
     for (var election : report.elections()) {
       rows.add(
           new Row(
               "election",
-              "%s, %s leads".formatted(Terms.format(election.term()), election.to()),
+              "%s, leader %s".formatted(Terms.format(election.term()), election.to()),
               election.trigger() + ": " + election.cause()));
     }
     rows.add(new Row("history", report.history().toString(), ""));

@@ -6,11 +6,11 @@ import io.quorate.checker.history.Outcome;
 import java.util.List;
 
 /**
- * What became of the load's calls.
+ * The number of workload requests by outcome.
  *
- * @param failed surely did not happen
- * @param unknown may have happened
- * @param retried those of all of them that the client sent more than once
+ * @param failed the number of requests that were definitely not applied
+ * @param unknown the number of requests that may have been applied
+ * @param retried the number of requests, of any outcome, that the client sent more than once
  */
 record Requests(long ok, long failed, long unknown, long retried) {
   static Requests of(History history) {
@@ -19,10 +19,10 @@ record Requests(long ok, long failed, long unknown, long retried) {
         count(all, Outcome.OK),
         count(all, Outcome.FAIL),
         count(all, Outcome.INFO),
-        all.stream().filter(each -> each.details().attempts() != null).count());
+        all.stream().filter(operation -> operation.details().attempts() != null).count());
   }
 
   private static long count(List<Operation> all, Outcome outcome) {
-    return all.stream().filter(each -> each.outcome() == outcome).count();
+    return all.stream().filter(operation -> operation.outcome() == outcome).count();
   }
 }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A picture of what the probe saw: each write as a line as tall as it took (each step of the scale
- * is ten times the one before), the long gaps shaded, and what happened when.
+ * Renders the timeline of a drill as an SVG chart. Each probe write is a bar whose height is its
+ * latency on a logarithmic scale. Long gaps are shaded, and events are marked with labels.
  */
 final class Timeline {
   private static final int WIDTH = 960;
@@ -18,7 +18,7 @@ final class Timeline {
   private static final int HEIGHT = 300;
   private static final int ROWS = 4;
   private static final int ROW_HEIGHT = 18;
-  private static final double MOST_DECADES = 4.5; // 1 ms to 30 s
+  private static final double MAX_DECADES = 4.5; // 1 ms to 30 s
   private static final long BEFORE_NANOS = 1_000_000_000L;
   private static final int SHADED_TIMES_P50 = 5;
   private static final int SHADED_FROM_MS = 30;
@@ -32,10 +32,10 @@ final class Timeline {
 
   Timeline(DrillReport report) {
     this.report = report;
-    zero = report.strikes().getFirst().atNanos();
+    zero = report.faults().getFirst().atNanos();
     from = zero - BEFORE_NANOS;
     to =
-        report.measured().probes().stream()
+        report.measurements().probes().stream()
             .mapToLong(Probe::endNanos)
             .max()
             .orElse(zero + BEFORE_NANOS);
@@ -48,24 +48,25 @@ final class Timeline {
     probes(parts);
     marks(parts);
     return """
-    <svg viewBox="0 0 %d %d" role="img" aria-label="What one client saw: the time that each of its writes took, and the gaps between them">
+    <svg viewBox="0 0 %d %d" role="img" aria-label="Write latency over time for one client, with gaps in availability shaded">
     %s
     </svg>
-    <p class="faint">Each line is one write of a client that writes one after the other, as tall as it took (scale: each step ten times longer); red: not acknowledged. Shaded: nothing was acknowledged for unusually long. Seconds since the first strike.</p>
+    <p class="faint">Each bar is one write from a client that writes sequentially, and its height is the latency on a logarithmic scale. Red bars are writes that were not acknowledged. Shaded areas are unusually long gaps between acknowledged writes. The horizontal axis shows seconds since the first fault was injected.</p>
     """
         .formatted(WIDTH, HEIGHT, String.join("\n", parts));
   }
 
   private void axis(List<String> parts) {
-    for (var decade = 0; decade <= MOST_DECADES; decade++) {
-      var y = BOTTOM - (BOTTOM - TOP) * decade / MOST_DECADES;
+    for (var decade = 0; decade <= MAX_DECADES; decade++) {
+      var y = BOTTOM - (BOTTOM - TOP) * decade / MAX_DECADES;
       parts.add(line("axis", LEFT, y, WIDTH - RIGHT, y));
       var label =
           decade < 3 ? (long) Math.pow(10, decade) + " ms" : (long) Math.pow(10, decade - 3) + " s";
       parts.add(text("faint", 4, y + 4, label));
     }
     var seconds = (to - from) / 1e9;
-    var step = STEPS.stream().filter(each -> seconds / each <= 14).findFirst().orElse(300.0);
+    var step =
+        STEPS.stream().filter(candidate -> seconds / candidate <= 14).findFirst().orElse(300.0);
     for (var at = Math.ceil((from - zero) / 1e9 / step) * step; zero + at * 1e9 <= to; at += step) {
       var x = x(zero + Math.round(at * 1e9));
       parts.add(line("axis", x, BOTTOM, x, BOTTOM + 5));
@@ -79,7 +80,7 @@ final class Timeline {
   }
 
   private void gaps(List<String> parts) {
-    var gaps = report.measured().gaps();
+    var gaps = report.measurements().gaps();
     var shadedFrom = Math.max(SHADED_FROM_MS, SHADED_TIMES_P50 * gaps.p50Ms());
     for (var gap : gaps.all()) {
       var ms = Millis.of(gap.nanos());
@@ -92,38 +93,41 @@ final class Timeline {
   }
 
   private void probes(List<String> parts) {
-    for (var probe : report.measured().probes()) {
+    for (var probe : report.measurements().probes()) {
       if (probe.endNanos() < from) continue;
       var x = x(probe.endNanos());
       var ms = Math.max(1, (probe.endNanos() - probe.invokedNanos()) / 1e6);
-      var height = (BOTTOM - TOP) * Math.min(MOST_DECADES, Math.log10(ms) + 0.1) / MOST_DECADES;
+      var height = (BOTTOM - TOP) * Math.min(MAX_DECADES, Math.log10(ms) + 0.1) / MAX_DECADES;
       parts.add(line(probe.acknowledged() ? "ok" : "not", x, BOTTOM, x, BOTTOM - height));
     }
   }
 
   private void marks(List<String> parts) {
-    for (var strike : report.strikes()) mark(parts, strike.atNanos(), "fault at " + strike.node());
+    for (var fault : report.faults()) mark(parts, fault.atNanos(), "fault on " + fault.node());
     for (var election : report.elections().reversed()) elections(parts, election);
     report
-        .measured()
+        .measurements()
         .firstWrites()
         .all()
         .forEach(at -> at.ifPresent(nanos -> mark(parts, nanos, "first write")));
-    for (var undone : report.undoneAtNanos()) mark(parts, undone, "undone");
+    for (var undone : report.undoneAtNanos()) mark(parts, undone, "fault reverted");
   }
 
-  /** The record's time is that of the new leader being ready, on its own clock. */
+  /**
+   * Marks an election on the chart. The election's timestamp is the time at which the new leader
+   * became ready, by that node's clock.
+   */
   private void elections(List<String> parts, Election election) {
-    var ready = report.began().nanos(election.time());
+    var ready = report.startTime().nanos(election.time());
     if (ready < from || ready > to) return;
     if (election.unavailableMs() >= 0 && election.detectedMs() >= 0) {
-      var lastSign = ready - election.unavailableMs() * 1_000_000;
-      mark(parts, lastSign + election.detectedMs() * 1_000_000, "detected");
+      var lastContact = ready - election.unavailableMs() * 1_000_000;
+      mark(parts, lastContact + election.detectedMs() * 1_000_000, "detected");
     }
-    mark(parts, ready, election.to() + " leads");
+    mark(parts, ready, election.to() + " is leader");
   }
 
-  private void mark(List<String> parts, long nanos, String what) {
+  private void mark(List<String> parts, long nanos, String label) {
     var x = x(nanos);
     var y = 14 + ROW_HEIGHT * (marks++ % ROWS);
     parts.add(line("mark", x, y + 3, x, BOTTOM));
@@ -131,7 +135,7 @@ final class Timeline {
     parts.add(
         "<text class=\"mark\" x=\"%s\" y=\"%d\" text-anchor=\"%s\">%s</text>"
             .formatted(
-                number(x + (anchor.equals("end") ? -3 : 3)), y, anchor, ReportHtml.escape(what)));
+                number(x + (anchor.equals("end") ? -3 : 3)), y, anchor, ReportHtml.escape(label)));
   }
 
   private double x(long nanos) {
@@ -144,9 +148,9 @@ final class Timeline {
         .formatted(kind, number(x1), number(y1), number(x2), number(y2));
   }
 
-  private static String text(String kind, double x, double y, String what) {
+  private static String text(String kind, double x, double y, String label) {
     return "<text class=\"%s\" x=\"%s\" y=\"%s\">%s</text>"
-        .formatted(kind, number(x), number(y), ReportHtml.escape(what));
+        .formatted(kind, number(x), number(y), ReportHtml.escape(label));
   }
 
   private static String number(double value) {

@@ -2,7 +2,10 @@ package io.quorate.harness.drill;
 
 import java.time.Instant;
 
-/** One moment on the two clocks: that of the history, which never jumps, and that of people. */
+/**
+ * The same instant on the history's monotonic clock and on the wall clock, used to convert between
+ * the two.
+ */
 record Timestamp(long nanos, Instant wall) {
   static Timestamp now() {
     return new Timestamp(System.nanoTime(), Instant.now());

@@ -21,21 +21,21 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What a drill asks of the cluster meanwhile, on keys that nobody else has: workers that read,
- * write and compare-and-set a few registers, and a probe that writes one key again and again, one
- * write at a time. No value is written twice. The client's recorded history has it all.
+ * Generates client load during a drill, on keys private to that drill. Worker threads read, write
+ * and compare-and-set a few registers, while a probe thread writes one key sequentially. Every
+ * written value is unique, and the client records all operations in its history.
  *
- * <p>Registers that are compared have one writer each, so that a comparison fails only when a write
- * of unknown outcome came late.
+ * <p>Each compare-and-set register has a single writer, so a comparison fails only if an earlier
+ * write with an unknown outcome was applied late.
  */
 final class Workload {
   private static final int WORKERS = 4;
-  private static final int SHARED = 4;
+  private static final int SHARED_KEYS = 4;
   private static final long WORKER_PAUSE_MS = 5;
   private static final long PROBE_PAUSE_MS = 1;
-  private static final long LOOK_MS = 5;
+  private static final long POLL_INTERVAL_MS = 5;
 
-  /** An acknowledged write of the probe; {@code node} ordered it. */
+  /** An acknowledged probe write, with the name of the leader that committed it. */
   private record Acknowledged(long invokedAt, long returnedAt, String node) {}
 
   private final QuorateClient client;
@@ -56,11 +56,11 @@ final class Workload {
     return prefix + "probe";
   }
 
-  private String shared(int number) {
+  private String sharedKey(int number) {
     return prefix + "r" + number;
   }
 
-  private String own(int worker) {
+  private String workerKey(int worker) {
     return prefix + "c" + worker;
   }
 
@@ -68,8 +68,8 @@ final class Workload {
     return Stream.concat(
             Stream.of(probeKey(prefix)),
             Stream.concat(
-                IntStream.range(0, SHARED).mapToObj(this::shared),
-                IntStream.range(0, WORKERS).mapToObj(this::own)))
+                IntStream.range(0, SHARED_KEYS).mapToObj(this::sharedKey),
+                IntStream.range(0, WORKERS).mapToObj(this::workerKey)))
         .toList();
   }
 
@@ -82,7 +82,7 @@ final class Workload {
     threads.forEach(Thread::start);
   }
 
-  /** Lets what is in flight come to its end. */
+  /** Stops the workload and waits for in-flight requests to finish. */
   void stop() throws InterruptedException {
     stopped = true;
     for (var thread : threads) thread.join();
@@ -91,7 +91,7 @@ final class Workload {
   private void probe() {
     for (var count = 1L; !stopped; count++) {
       var value = "p" + count;
-      tolerate(
+      ignoringFailure(
           () -> {
             var invokedAt = System.nanoTime();
             var put = client.kv().put(probeKey(prefix), value);
@@ -101,7 +101,7 @@ final class Workload {
     }
   }
 
-  /** Reads, writes and compares as its random numbers say. */
+  /** Issues a seeded random mix of reads, writes and compare-and-set operations. */
   private final class Worker {
     private final int number;
     private final Random random;
@@ -115,13 +115,13 @@ final class Workload {
 
     void run() {
       while (!stopped) {
-        var dice = random.nextInt(20);
-        if (dice < 8) {
-          tolerate(this::read);
-        } else if (dice < 15) {
-          tolerate(this::write);
+        var roll = random.nextInt(20);
+        if (roll < 8) {
+          ignoringFailure(this::read);
+        } else if (roll < 15) {
+          ignoringFailure(this::write);
         } else {
-          tolerate(this::compareAndSet);
+          ignoringFailure(this::compareAndSet);
         }
         pause(WORKER_PAUSE_MS);
       }
@@ -134,35 +134,39 @@ final class Workload {
 
     private void read() {
       var all = keys();
-      var kv = random.nextBoolean() ? client.kv() : elsewhere(client.kv());
+      var kv = random.nextBoolean() ? client.kv() : preferFollower(client.kv());
       var _ = kv.get(all.get(random.nextInt(all.size())));
     }
 
     private void write() {
-      var _ = client.kv().put(shared(random.nextInt(SHARED)), value());
+      var _ = client.kv().put(sharedKey(random.nextInt(SHARED_KEYS)), value());
     }
 
     private void compareAndSet() {
       if (version.isEmpty()) {
-        version = Optional.of(client.kv().get(own(number)).kv().map(kv -> kv.version()).orElse(0L));
+        version =
+            Optional.of(client.kv().get(workerKey(number)).kv().map(kv -> kv.version()).orElse(0L));
       }
       var expected = version.get();
-      version = Optional.empty(); // until it is acknowledged
+      version = Optional.empty(); // unknown until acknowledged
       var options = PutOptions.defaults().ifVersion(expected);
-      version = Optional.of(client.kv().put(own(number), value(), options).version());
+      version = Optional.of(client.kv().put(workerKey(number), value(), options).version());
     }
   }
 
-  private static Kv elsewhere(Kv kv) {
+  private static Kv preferFollower(Kv kv) {
     return kv.withReadPreference(ReadPreference.SECONDARY_PREFERRED);
   }
 
-  /** Failures are what a drill is about; the history has them. */
-  private void tolerate(Runnable call) {
+  /**
+   * Runs a request and ignores its failure, which is expected during a drill and is recorded in the
+   * history. Remembers writes with an unknown outcome so that they can be resolved later.
+   */
+  private void ignoringFailure(Runnable call) {
     try {
       call.run();
     } catch (PreconditionFailedException e) {
-      // A write of unknown outcome came late.
+      // An earlier write with an unknown outcome was applied late.
     } catch (QuorateException e) {
       if (e.outcome() == Outcome.UNKNOWN) e.operationId().ifPresent(unknown::add);
     }
@@ -176,26 +180,29 @@ final class Workload {
     }
   }
 
-  /** Waits until so many writes were acknowledged as the strike asks for; whether they were. */
+  /**
+   * Waits until {@code count} probe writes have been acknowledged after the fault. Returns false if
+   * the timeout expires first.
+   */
   boolean awaitAcknowledged(int count, InjectedFault since, Duration timeout)
       throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    while (acknowledged.stream().filter(each -> counts(each, since)).count() < count) {
+    while (acknowledged.stream().filter(write -> isAfterFault(write, since)).count() < count) {
       if (System.nanoTime() >= deadline) return false;
-      Thread.sleep(LOOK_MS);
+      Thread.sleep(POLL_INTERVAL_MS);
     }
     return true;
   }
 
-  private static boolean counts(Acknowledged write, InjectedFault strike) {
-    return strike.newLeader()
-        ? write.returnedAt() >= strike.atNanos() && !write.node().equals(strike.node())
-        : write.invokedAt() >= strike.atNanos();
+  private static boolean isAfterFault(Acknowledged write, InjectedFault fault) {
+    return fault.newLeader()
+        ? write.returnedAt() >= fault.atNanos() && !write.node().equals(fault.node())
+        : write.invokedAt() >= fault.atNanos();
   }
 
-  /** Reads every key from the leader, and then from another node. */
+  /** Reads every key from the leader and then from another node. */
   void readAll() {
-    for (var kv : List.of(client.kv(), elsewhere(client.kv()))) {
+    for (var kv : List.of(client.kv(), preferFollower(client.kv()))) {
       for (var key : keys()) {
         var _ = kv.get(key);
       }
@@ -203,18 +210,18 @@ final class Workload {
   }
 
   /**
-   * Settles the writes whose outcome is not known, so that none of them appears after the keys are
-   * deleted. Answers how many could not be.
+   * Resolves all writes with an unknown outcome, so that none can be applied after the keys are
+   * deleted. Returns the number of writes that could not be resolved.
    */
-  int settle() {
+  int resolveUnknownWrites() {
     var failed = 0;
     for (var id = unknown.poll(); id != null; id = unknown.poll()) {
       try {
         var _ = client.resolve(id);
       } catch (WriteLostException e) {
-        unknown.add(id); // that is told once, and is about another write
+        unknown.add(id); // reported once, for a different write; retry
       } catch (SessionExpiredException e) {
-        // Lost with a primary's tail. No write of a session that is gone takes effect any more.
+        // The session was rolled back in a failover, so its writes can no longer be applied.
       } catch (QuorateException e) {
         failed++;
       }

@@ -13,13 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many acknowledged writes are not in the end state, and how many took effect more often than
- * once. Of keys that began absent, were never deleted, and were read after the last write: there a
- * key's version counts what took effect.
+ * Counts acknowledged writes that are missing from the final state, and writes that were applied
+ * more than once. Each key must have been absent initially, never deleted, and read after its last
+ * write, so that its version equals the number of applied writes.
  *
- * @param lost acknowledged writes that the last read proves gone: its version is older, is another
- *     write's, or is not there
- * @param duplicated versions that neither an acknowledged write nor one of unknown outcome explains
+ * @param lost the number of acknowledged writes that the final read proves lost, because the key is
+ *     absent, has an older version, or has another write's value at that version
+ * @param duplicated the number of versions not explained by an acknowledged write or by a write
+ *     with an unknown outcome
  */
 record WriteAudit(long lost, long duplicated) {
 
@@ -34,14 +35,20 @@ record WriteAudit(long lost, long duplicated) {
     return new WriteAudit(lost, duplicated);
   }
 
-  /** A value that was put. */
+  /** The key and value of a write. */
   record Put(@Nullable Object key, @Nullable Object value) {}
 
-  /** How many acknowledged writes are lost besides these. No value may be put twice. */
-  static long lostBesides(Set<Put> named, History history) {
+  /**
+   * Returns the number of lost acknowledged writes, ignoring the given ones. Every written value
+   * must be unique.
+   */
+  static long lostExcluding(Set<Put> excluded, History history) {
     var rest =
         history.operations().stream()
-            .filter(each -> !each.mutates() || !named.contains(new Put(each.key(), each.written())))
+            .filter(
+                operation ->
+                    !operation.mutates()
+                        || !excluded.contains(new Put(operation.key(), operation.written())))
             .toList();
     return of(History.of(rest)).lost();
   }
@@ -49,11 +56,12 @@ record WriteAudit(long lost, long duplicated) {
   private static WriteAudit of(List<Operation> operations) {
     var acknowledged =
         operations.stream()
-            .filter(each -> each.ok() && each.mutates() && each.version() != null)
+            .filter(
+                operation -> operation.ok() && operation.mutates() && operation.version() != null)
             .toList();
     var last =
         operations.stream()
-            .filter(each -> each.ok() && each.f().equals(OperationKind.READ))
+            .filter(operation -> operation.ok() && operation.f().equals(OperationKind.READ))
             .max(Comparator.comparingLong(Operation::invokedAt));
     if (last.isEmpty()) return new WriteAudit(0, 0);
     var end = last.get();
@@ -65,7 +73,7 @@ record WriteAudit(long lost, long duplicated) {
     }
     var unknown =
         operations.stream()
-            .filter(each -> each.outcome() == Outcome.INFO && each.mutates())
+            .filter(operation -> operation.outcome() == Outcome.INFO && operation.mutates())
             .count();
     var unexplained = version.number() - kept.size() - unknown;
     return new WriteAudit(acknowledged.size() - kept.size(), Math.max(0, unexplained));

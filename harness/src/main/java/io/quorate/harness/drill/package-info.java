@@ -1,20 +1,20 @@
 /**
- * {@code quorate drill}: breaks something on purpose and measures what clients see of it.
+ * Implements {@code quorate drill}, which injects faults and measures their effect on clients.
  *
- * <p>The path of a drill ({@link io.quorate.harness.drill.DrillRun}): look whether the cluster can
- * afford it ({@code ClusterHealth}) · start the load ({@code Workload}), whose client records a
- * history · for each fault of the drill's plan: strike, wait until writes are acknowledged again,
- * let it go on for a moment, undo, wait until the cluster is whole · stop the load, read every key
- * once more · delete the keys · measure.
+ * <p>{@link io.quorate.harness.drill.DrillRun} checks that the cluster can tolerate the fault
+ * ({@code ClusterHealth}) and starts a {@code Workload}, whose client records a history. For each
+ * planned fault, it injects the fault, waits until writes are acknowledged again, keeps the fault
+ * active briefly, reverts it, and waits for the cluster to recover. It then stops the workload,
+ * reads every key once more, deletes the keys and computes the results.
  *
- * <p>Everything that is reported of requests, gaps and writes is computed from the history file
- * afterwards ({@code DrillMeasurements}, {@code WriteAudit}, and the checkers of {@code
- * io.quorate.checker}), never from counters of the load, so that anybody can compute it again. What
- * the cluster says of its elections stands beside it and comes from the cluster.
+ * <p>All figures about requests, gaps and writes are computed afterward from the history file
+ * ({@code DrillMeasurements}, {@code WriteAudit} and the checkers in {@code io.quorate.checker})
+ * rather than from counters, so they can be reproduced. Election timings come from the cluster's
+ * own records.
  *
- * <p>Threads: the drill's own (the caller's), those of the load, and the JVM's shutdown hook.
- * {@link io.quorate.harness.drill.CleanupStack} keeps them apart: what strikes and what undoes are
- * never at work at the same time.
+ * <p>The threads involved are the caller's, the workload's and the JVM shutdown hook. {@link
+ * io.quorate.harness.drill.CleanupStack} ensures that fault injection and cleanup never run
+ * concurrently.
  */
 @NullMarked
 package io.quorate.harness.drill;

@@ -9,21 +9,24 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A control group (version 2) that marks processes for the packet filter: sockets that they open
- * while they are in it belong to it for good. It limits nothing.
+ * A cgroup (v2) that identifies processes to the packet filter. A socket opened by a process in the
+ * cgroup stays associated with it permanently. The cgroup sets no resource limits.
  */
 final class ControlGroup {
-  /** Where the packet filter's own tool looks for them. */
-  private static final Path TOOLS_ROOT = Path.of("/sys/fs/cgroup");
+  /** The directory against which {@code nft} resolves cgroup paths. */
+  private static final Path NFT_CGROUP_ROOT = Path.of("/sys/fs/cgroup");
 
-  private final Path folder;
+  private final Path directory;
   private final Map<Long, Path> members = new LinkedHashMap<>();
 
-  private ControlGroup(Path folder) {
-    this.folder = folder;
+  private ControlGroup(Path directory) {
+    this.directory = directory;
   }
 
-  /** Where version 2 is mounted, if it is where the packet filter's tool can name it. */
+  /**
+   * Returns the cgroup v2 mount point, or empty if there is none under {@code /sys/fs/cgroup},
+   * where {@code nft} looks for it.
+   */
   static Optional<Path> root() throws IOException {
     return root(Files.readAllLines(Path.of("/proc/self/mountinfo")));
   }
@@ -33,27 +36,30 @@ final class ControlGroup {
         .map(line -> line.split(" ", -1))
         .filter(fields -> List.of(fields).contains("cgroup2"))
         .map(fields -> Path.of(fields[4]))
-        .filter(mount -> mount.startsWith(TOOLS_ROOT))
+        .filter(mount -> mount.startsWith(NFT_CGROUP_ROOT))
         .findFirst();
   }
 
-  /** Right under the root: its level is 1. */
+  /**
+   * Creates a cgroup directly under the root, so that it matches {@code level 1} in an nftables
+   * rule.
+   */
   static ControlGroup create(Path root, String name) throws IOException {
     return new ControlGroup(Files.createDirectories(root.resolve(name)));
   }
 
-  /** As the packet filter's tool names it. */
+  /** Returns the path of this cgroup as written in an nftables rule. */
   String name() {
-    return TOOLS_ROOT.relativize(folder).toString();
+    return NFT_CGROUP_ROOT.relativize(directory).toString();
   }
 
-  /** The process and all its threads; it remembers where they came from. */
+  /** Moves a process and all its threads into this cgroup, and remembers its original cgroup. */
   void add(Path root, long pid) throws IOException {
-    members.put(pid, root.resolve(home(pid)).resolve("cgroup.procs"));
-    move(pid, folder.resolve("cgroup.procs"));
+    members.put(pid, root.resolve(currentCgroup(pid)).resolve("cgroup.procs"));
+    move(pid, directory.resolve("cgroup.procs"));
   }
 
-  private static String home(long pid) throws IOException {
+  private static String currentCgroup(long pid) throws IOException {
     return Files.readAllLines(Path.of("/proc", Long.toString(pid), "cgroup")).stream()
         .filter(line -> line.startsWith("0::/"))
         .map(line -> line.substring("0::/".length()))
@@ -65,21 +71,21 @@ final class ControlGroup {
     Files.writeString(procs, Long.toString(pid));
   }
 
-  /** Sends all back to where they came from and removes the group. */
-  void dissolve() throws IOException {
+  /** Moves all processes back to their original cgroups and deletes this cgroup. */
+  void delete() throws IOException {
     for (var member : members.entrySet()) {
       if (Files.exists(Path.of("/proc", member.getKey().toString()))) {
         move(member.getKey(), member.getValue());
       }
     }
     members.clear();
-    Files.deleteIfExists(folder);
+    Files.deleteIfExists(directory);
   }
 
-  /** The same as commands of the shell. */
-  String dissolveCommands() {
+  /** Returns shell commands that have the same effect as {@link #delete}. */
+  String deleteCommands() {
     var commands = new StringBuilder();
     members.forEach((pid, procs) -> commands.append("echo " + pid + " >" + procs + "; "));
-    return commands.append("rmdir " + folder).toString();
+    return commands.append("rmdir " + directory).toString();
   }
 }

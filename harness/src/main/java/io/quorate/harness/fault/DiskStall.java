@@ -15,25 +15,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's disk hangs: its file system is frozen (fsfreeze), so that writes and fsync block and
- * nothing fails. Only where nothing else is on it. Undone by thawing it.
+ * Simulates a hung disk by freezing the node's file system with {@code fsfreeze}, so that writes
+ * and fsync calls block without failing. The node must have a dedicated file system. Reverting the
+ * fault unfreezes it.
  */
 public final class DiskStall implements Fault {
-  private static final Set<String> CAN_FREEZE = Set.of("ext3", "ext4", "xfs", "f2fs");
+  private static final Set<String> FREEZABLE_TYPES = Set.of("ext3", "ext4", "xfs", "f2fs");
 
   private final String node;
   private final LocalCluster cluster;
-  private final List<Path> ours;
+  private final List<Path> outputFiles;
   private @Nullable Path frozen;
-  private @Nullable RecoveryWatchdog guard;
+  private @Nullable RecoveryWatchdog watchdog;
 
   /**
-   * @param ours files that the drill itself writes meanwhile
+   * Creates a disk stall for a node of a local cluster.
+   *
+   * @param outputFiles the files that the drill writes during the fault, which must be on another
+   *     file system
    */
-  public DiskStall(String node, LocalCluster cluster, List<Path> ours) {
+  public DiskStall(String node, LocalCluster cluster, List<Path> outputFiles) {
     this.node = node;
     this.cluster = cluster;
-    this.ours = List.copyOf(ours);
+    this.outputFiles = List.copyOf(outputFiles);
   }
 
   @Override
@@ -41,52 +45,56 @@ public final class DiskStall implements Fault {
     return node;
   }
 
-  /** A leader whose disk hangs may go on sending heartbeats. */
+  /** Returns false, because a leader with a stalled disk may continue to send heartbeats. */
   @Override
   public boolean endsLeadership() {
     return false;
   }
 
-  /** Before it is frozen, a file system is flushed. */
+  /** Returns true, because the kernel flushes a file system before freezing it. */
   @Override
-  public boolean grows() {
+  public boolean isGradual() {
     return true;
   }
 
   @Override
-  public Duration longest() {
+  public Duration maxDuration() {
     return Duration.ofSeconds(8);
   }
 
   @Override
-  public Optional<String> refusal() throws IOException {
+  public Optional<String> unsupportedReason() throws IOException {
     if (!Files.exists(Path.of("/proc/self/mountinfo"))) {
-      return Optional.of("it freezes a file system as Linux can, and this is not Linux");
+      return Optional.of("freezing a file system requires Linux");
     }
-    if (!Shell.isRoot()) return Optional.of("it needs root, to freeze a file system");
+    if (!Shell.isRoot()) return Optional.of("freezing a file system requires root");
     if (Shell.tool("fsfreeze").isEmpty()) {
-      return Optional.of("it needs the program fsfreeze (package util-linux)");
+      return Optional.of("fsfreeze was not found; install the util-linux package");
     }
-    return refusal(
+    return unsafeReason(
             node,
             cluster.node(node).data(),
             cluster.nodes().stream().map(LocalNode::data).toList(),
-            others(),
+            protectedPaths(),
             Mount.all())
-        .map(reason -> reason + ". " + advice());
+        .map(reason -> reason + ". " + setupInstructions());
   }
 
-  // The folder of the cluster has cluster.json and the nodes' logs.
-  private List<Path> others() {
-    var others = new ArrayList<>(ours);
-    others.add(cluster.folder());
+  // Returns the paths that must stay writable. The cluster directory holds cluster.json and the
+  // node logs.
+  private List<Path> protectedPaths() {
+    var others = new ArrayList<>(outputFiles);
+    others.add(cluster.directory());
     others.add(Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath());
     others.add(Path.of(System.getProperty("java.home")));
     return others;
   }
 
-  /** Why this file system must not be frozen; a pure function of the mounts. */
-  static Optional<String> refusal(
+  /**
+   * Returns the reason why the file system that contains {@code data} must not be frozen, or empty
+   * if freezing it is safe. Depends only on the arguments.
+   */
+  static Optional<String> unsafeReason(
       String node, Path data, List<Path> allData, List<Path> others, List<Mount> mounts) {
     var mount = Mount.of(data, mounts).orElseThrow();
     if (Mount.of(Path.of("/"), mounts)
@@ -94,46 +102,47 @@ public final class DiskStall implements Fault {
         .filter(mount.device()::equals)
         .isPresent()) {
       return Optional.of(
-          "%s, with the data of %s, is on the root file system, and freezing that would stop this machine"
+          "data directory %s of %s is on the root file system, and freezing it would hang this machine"
               .formatted(data, node));
     }
     for (var other : allData) {
-      if (!other.equals(data) && shares(mount, other, mounts)) {
+      if (!other.equals(data) && isOnSameFileSystem(mount, other, mounts)) {
         return Optional.of(
-            "%s, with the data of %s, is on the same file system as %s of another node"
+            "data directory %s of %s is on the same file system as data directory %s of another node"
                 .formatted(data, node, other));
       }
     }
     for (var other : others) {
-      if (shares(mount, other, mounts)) {
+      if (isOnSameFileSystem(mount, other, mounts)) {
         return Optional.of(
-            "%s, with the data of %s, is on the same file system as %s, which must go on working"
+            "data directory %s of %s is on the same file system as %s, which must remain writable"
                 .formatted(data, node, other));
       }
     }
-    if (!CAN_FREEZE.contains(mount.type())) {
+    if (!FREEZABLE_TYPES.contains(mount.type())) {
       return Optional.of(
-          "%s, with the data of %s, is on a file system of type %s, which cannot be frozen"
+          "data directory %s of %s is on a file system of type %s, which cannot be frozen"
               .formatted(data, node, mount.type()));
     }
     return Optional.empty();
   }
 
-  private static boolean shares(Mount mount, Path path, List<Mount> mounts) {
+  private static boolean isOnSameFileSystem(Mount mount, Path path, List<Mount> mounts) {
     return Mount.of(path, mounts).map(Mount::device).filter(mount.device()::equals).isPresent();
   }
 
-  private String advice() {
+  private String setupInstructions() {
     var commands = new ArrayList<String>();
-    commands.add("To prepare a local cluster for it, each node on a small file system of its own:");
-    commands.add("  quorate down --wipe --data " + cluster.folder());
-    for (var each : cluster.nodes()) {
-      var image = cluster.folder() + "/" + each.name() + ".img";
+    commands.add(
+        "To recreate the local cluster with a small dedicated file system for each node, run:");
+    commands.add("  quorate down --wipe --data " + cluster.directory());
+    for (var localNode : cluster.nodes()) {
+      var image = cluster.directory() + "/" + localNode.name() + ".img";
       commands.add(
           "  mkdir -p %s && truncate -s 1G %s && mkfs.ext4 -q %s && mount -o loop %s %s"
-              .formatted(each.data(), image, image, image, each.data()));
+              .formatted(localNode.data(), image, image, image, localNode.data()));
     }
-    commands.add("  quorate up --data " + cluster.folder());
+    commands.add("  quorate up --data " + cluster.directory());
     return String.join("\n", commands);
   }
 
@@ -141,12 +150,12 @@ public final class DiskStall implements Fault {
   public void prepare() throws IOException {
     var point = Mount.of(cluster.node(node).data(), Mount.all()).orElseThrow().point();
     frozen = point;
-    guard = RecoveryWatchdog.start(fsfreeze() + " -u '" + point + "'", longest());
+    watchdog = RecoveryWatchdog.start(fsfreeze() + " -u '" + point + "'", maxDuration());
   }
 
   @Override
-  public void strike() throws IOException {
-    if (frozen == null) throw new IllegalStateException("not prepared");
+  public void inject() throws IOException {
+    if (frozen == null) throw new IllegalStateException("prepare() has not been called");
     Shell.run("fsfreeze", "-f", frozen.toString());
   }
 
@@ -155,10 +164,10 @@ public final class DiskStall implements Fault {
     try {
       if (frozen != null) Shell.run("fsfreeze", "-u", frozen.toString());
     } catch (HarnessException e) {
-      // One that is not frozen is "invalid argument".
+      // fsfreeze reports "Invalid argument" if the file system is not frozen.
       if (!e.getMessage().contains("Invalid argument")) throw e;
     }
-    if (guard != null) guard.release();
+    if (watchdog != null) watchdog.release();
   }
 
   private static String fsfreeze() {

@@ -3,7 +3,10 @@ package io.quorate.harness.fault;
 import io.quorate.client.Admin;
 import java.time.Duration;
 
-/** The node is drained before maintenance: it hands leadership over and does not lead. */
+/**
+ * Drains a node as for maintenance. The node transfers leadership and cannot become leader until
+ * the fault is reverted.
+ */
 public record Drain(String node, Admin admin) implements Fault {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -13,7 +16,7 @@ public record Drain(String node, Admin admin) implements Fault {
   }
 
   @Override
-  public void strike() {
+  public void inject() {
     var _ = admin.withTimeout(TIMEOUT).drainNode(node, false);
   }
 

@@ -4,49 +4,59 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** One thing that goes wrong at one node, on purpose, and how it is undone. */
+/** A fault that can be injected on one node and later reverted. */
 public interface Fault {
-  /** Name of the node that is struck. */
+  /** Returns the name of the target node. */
   String node();
 
-  /** Why it cannot be done here; empty = it can. Changes nothing. */
-  default Optional<String> refusal() throws Exception {
+  /**
+   * Returns the reason why this fault cannot be injected in this environment, or empty if it can.
+   * Leaves the cluster unchanged.
+   */
+  default Optional<String> unsupportedReason() throws Exception {
     return Optional.empty();
   }
 
-  /** What has to be done first and harms nothing. */
+  /** Performs any setup that must precede the injection and does not disturb the cluster. */
   default void prepare() throws Exception {}
 
-  /** Does it. The time it takes counts as part of the outage. */
-  void strike() throws Exception;
+  /** Injects the fault. The time spent in this method counts as part of the outage. */
+  void inject() throws Exception;
 
   /**
-   * When {@link #strike} first asked for a promotion after the fault, by {@link System#nanoTime}.
+   * Returns the {@link System#nanoTime} at which {@link #inject} first requested a promotion, or
+   * empty if it requested none.
    */
   default OptionalLong promotedNanos() {
     return OptionalLong.empty();
   }
 
-  /** Makes whole what {@link #strike} broke, as far as it was broken. */
+  /** Reverts the effects of {@link #inject}, even if the injection was incomplete. */
   default void undo() throws Exception {}
 
-  /** Whether the node serves less meanwhile, so that the rest must be enough. */
+  /**
+   * Returns whether the fault takes the node out of service, so that the remaining nodes must be
+   * able to run the cluster.
+   */
   default boolean stopsNode() {
     return true;
   }
 
-  /** Whether it is only there once {@link #strike} has returned, and grows until then. */
-  default boolean grows() {
+  /**
+   * Returns whether the fault sets in gradually and takes full effect only when {@link #inject}
+   * returns.
+   */
+  default boolean isGradual() {
     return false;
   }
 
-  /** Whether a leader that is struck leads no more. */
+  /** Returns whether injecting this fault on the leader causes it to lose leadership. */
   default boolean endsLeadership() {
     return true;
   }
 
-  /** How long it is kept up at most while no write is acknowledged. */
-  default Duration longest() {
+  /** Returns how long the fault may stay active while no writes are acknowledged. */
+  default Duration maxDuration() {
     return Duration.ofSeconds(30);
   }
 }

@@ -4,19 +4,19 @@ import io.quorate.harness.local.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
 
-/** The node's process ends at once (SIGKILL); undone by starting it again. */
+/** Kills a node with SIGKILL. Reverting the fault restarts the node. */
 public record Kill(String node, LocalCluster cluster) implements Fault {
-  /** Of a start, on a machine that may be slow. */
-  static final Duration START = Duration.ofSeconds(60);
+  /** How long a node may take to start, allowing for a slow machine. */
+  static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   @Override
-  public void strike() throws IOException, InterruptedException {
+  public void inject() throws IOException, InterruptedException {
     var local = cluster.node(node);
     cluster.kill(local, cluster.process(local));
   }
 
   @Override
   public void undo() throws IOException, InterruptedException {
-    cluster.startAndAwait(cluster.node(node), START);
+    cluster.startAndAwait(cluster.node(node), START_TIMEOUT);
   }
 }

@@ -3,12 +3,15 @@ package io.quorate.harness.fault;
 import io.quorate.client.Admin;
 import java.time.Duration;
 
-/** The leader hands over, because it is told to: to a named voter, or to whoever is best placed. */
+/**
+ * Makes the leader transfer leadership to the target voter or, if the target is empty, to the best
+ * candidate.
+ */
 public record LeaderTransfer(String node, String target, Admin admin) implements Fault {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** To whoever is best placed. */
-  public static LeaderTransfer anywhere(String leader, Admin admin) {
+  /** Returns a transfer in which the leader chooses the best candidate. */
+  public static LeaderTransfer toBestCandidate(String leader, Admin admin) {
     return new LeaderTransfer(leader, "", admin);
   }
 
@@ -18,8 +21,8 @@ public record LeaderTransfer(String node, String target, Admin admin) implements
   }
 
   @Override
-  public void strike() {
-    var patient = admin.withTimeout(TIMEOUT);
-    var _ = target.isEmpty() ? patient.stepDown() : patient.transferLeadership(target, TIMEOUT);
+  public void inject() {
+    var client = admin.withTimeout(TIMEOUT);
+    var _ = target.isEmpty() ? client.stepDown() : client.transferLeadership(target, TIMEOUT);
   }
 }

@@ -8,18 +8,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A mounted file system, as {@code /proc/self/mountinfo} shows it.
+ * A mounted file system, as listed in {@code /proc/self/mountinfo}.
  *
- * @param point where it is mounted
- * @param device {@code major:minor}: two mounts of one device are one file system
- * @param type {@code ext4}
+ * @param point the mount point
+ * @param device the device number as {@code major:minor}; mounts of the same device share a file
+ *     system
+ * @param type the file system type, such as {@code ext4}
  */
 record Mount(Path point, String device, String type) {
   static List<Mount> all() throws IOException {
     return parse(Files.readAllLines(Path.of("/proc/self/mountinfo")));
   }
 
-  // 36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw
+  // Example line: 36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw
   static List<Mount> parse(List<String> lines) {
     return lines.stream()
         .map(line -> line.split(" ", -1))
@@ -33,7 +34,10 @@ record Mount(Path point, String device, String type) {
         .toList();
   }
 
-  /** What holds {@code path}: of nested mounts the innermost, of stacked ones the topmost. */
+  /**
+   * Returns the mount that contains {@code path}. The innermost of nested mounts and the topmost of
+   * stacked mounts take precedence.
+   */
   static Optional<Mount> of(Path path, List<Mount> all) {
     return all.reversed().stream()
         .filter(mount -> path.startsWith(mount.point()))

@@ -18,34 +18,37 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /*
- * All nodes of a local cluster are at 127.0.0.1, and clients come to the same port as other nodes, so that neither addresses nor
- * ports tell who is who. Two things do:
+ * All nodes of a local cluster use 127.0.0.1, and clients connect to the same port as peers, so an
+ * address or port alone does not identify peer traffic. The rules therefore match in two ways:
  *
- *   - connections that exist: the pair of their two ports, taken from the processes that hold the ends;
- *   - connections that are made later: the control group of the process that opens them. The nodes' processes are moved into two
- *     groups before. Its first packet is dropped, so that it never comes about.
+ * - Existing connections are matched by their port pair, found through the processes that own the
+ * sockets.
+ * - New connections are matched by the cgroup of the connecting process. The node processes are
+ * moved into two cgroups beforehand. The first packet is dropped, so the connection is never
+ * established.
  *
- * What is opened between the move and the rules is in the second class, what was open before the move in the first; connections
- * that were being made at that moment are found by looking again.
+ * The port pairs cover connections opened before the move, and the cgroups cover those opened
+ * after it. Connections that were being established during the move are found by scanning again.
  */
 /**
- * A node is cut off from other nodes, both ways, while clients reach it as before. By the packet
- * filter (nft), in one table of the drill's own. Undone by deleting that table. One at a time.
+ * Isolates a node from its peers in both directions while clients can still reach it. The rules are
+ * kept in a dedicated nftables table, which is deleted to revert the fault. Only one partition per
+ * cluster can be active at a time.
  */
 public final class Partition implements Fault {
-  private static final int MOST_LOOKS = 5;
+  private static final int MAX_SCANS = 5;
 
   private final String node;
-  private final List<String> from;
-  private final Duration longest;
+  private final List<String> peers;
+  private final Duration maxDuration;
   private final LocalCluster cluster;
   private final String table;
-  private @Nullable ControlGroup cutOff;
-  private @Nullable ControlGroup others;
-  private @Nullable RecoveryWatchdog guard;
-  private Set<Connections.End> cut = Set.of();
+  private @Nullable ControlGroup isolatedGroup;
+  private @Nullable ControlGroup peerGroup;
+  private @Nullable RecoveryWatchdog watchdog;
+  private Set<Connections.End> blocked = Set.of();
 
-  /** From all others. */
+  /** Creates a partition that isolates the node from all other nodes. */
   public Partition(String node, LocalCluster cluster) {
     this(
         node,
@@ -55,15 +58,18 @@ public final class Partition implements Fault {
   }
 
   /**
-   * @param from names of the others
-   * @param longest after which it is undone in any case, even when this process is gone
+   * Creates a partition that isolates the node from the given peers.
+   *
+   * @param peers the names of the peers
+   * @param maxDuration the maximum duration; a watchdog reverts the partition if it lasts much
+   *     longer, even if this process has exited
    */
-  public Partition(String node, List<String> from, Duration longest, LocalCluster cluster) {
+  public Partition(String node, List<String> peers, Duration maxDuration, LocalCluster cluster) {
     this.node = node;
-    this.from = List.copyOf(from);
-    this.longest = longest;
+    this.peers = List.copyOf(peers);
+    this.maxDuration = maxDuration;
     this.cluster = cluster;
-    // By its first port a cluster is told from others of this machine.
+    // The first port distinguishes this cluster from other clusters on the same machine.
     this.table = "quorate_drill_" + cluster.nodes().getFirst().ports().getFirst();
   }
 
@@ -73,29 +79,28 @@ public final class Partition implements Fault {
   }
 
   @Override
-  public Duration longest() {
-    return longest;
+  public Duration maxDuration() {
+    return maxDuration;
   }
 
   @Override
-  public Optional<String> refusal() throws IOException {
+  public Optional<String> unsupportedReason() throws IOException {
     if (!Files.exists(Path.of("/proc/self/mountinfo"))) {
-      return Optional.of("it cuts connections with Linux' packet filter, and this is not Linux");
+      return Optional.of("partitioning the network requires Linux and its packet filter");
     }
     if (!Shell.isRoot()) {
-      return Optional.of("it needs root, to change the packet filter of this machine");
+      return Optional.of("changing the packet filter requires root");
     }
     if (Shell.tool("nft").isEmpty()) {
-      return Optional.of("it needs the program nft (package nftables)");
+      return Optional.of("nft was not found; install the nftables package");
     }
     if (ControlGroup.root().isEmpty()) {
-      return Optional.of(
-          "it needs control groups of version 2 under /sys/fs/cgroup, which are not mounted");
+      return Optional.of("cgroup v2 must be mounted under /sys/fs/cgroup");
     }
-    return kernelRefusal();
+    return checkKernelSupport();
   }
 
-  private Optional<String> kernelRefusal() throws IOException {
+  private Optional<String> checkKernelSupport() throws IOException {
     var root = ControlGroup.root().orElseThrow();
     ControlGroup probe = null;
     try {
@@ -103,40 +108,41 @@ public final class Partition implements Fault {
       Shell.runWithInput(rules(probe.name(), probe.name(), Set.of()), "nft", "--check", "-f", "-");
       return Optional.empty();
     } catch (IOException | HarnessException e) {
-      return Optional.of("the packet filter or the control groups refuse it: " + e.getMessage());
+      return Optional.of("could not set up the nftables rules or cgroups: " + e.getMessage());
     } finally {
-      if (probe != null) probe.dissolve();
+      if (probe != null) probe.delete();
     }
   }
 
   @Override
   public void prepare() throws IOException {
-    deleteTable(); // of a drill that was killed together with its guard
+    deleteTable(); // may be left over from a drill that was killed with its watchdog
     var root = ControlGroup.root().orElseThrow();
-    var one = ControlGroup.create(root, groupName("one"));
-    cutOff = one;
-    var rest = ControlGroup.create(root, groupName("others"));
-    others = rest;
-    one.add(root, pid(cluster.node(node)));
-    for (var other : otherNodes()) rest.add(root, pid(other));
-    guard =
+    var nodeCgroup = ControlGroup.create(root, groupName("one"));
+    isolatedGroup = nodeCgroup;
+    var peerCgroup = ControlGroup.create(root, groupName("others"));
+    peerGroup = peerCgroup;
+    nodeCgroup.add(root, pid(cluster.node(node)));
+    for (var other : otherNodes()) peerCgroup.add(root, pid(other));
+    watchdog =
         RecoveryWatchdog.start(
             "%s delete table inet %s; %s; %s"
-                .formatted(nft(), table, one.dissolveCommands(), rest.dissolveCommands()),
-            longest());
-    cut = connections();
+                .formatted(nft(), table, nodeCgroup.deleteCommands(), peerCgroup.deleteCommands()),
+            maxDuration());
+    blocked = connections();
   }
 
   @Override
-  public void strike() throws IOException {
-    if (cutOff == null || others == null) throw new IllegalStateException("not prepared");
-    apply(rules(cutOff.name(), others.name(), cut));
-    for (var look = 0; look < MOST_LOOKS; look++) {
+  public void inject() throws IOException {
+    if (isolatedGroup == null || peerGroup == null)
+      throw new IllegalStateException("prepare() has not been called");
+    apply(rules(isolatedGroup.name(), peerGroup.name(), blocked));
+    for (var scan = 0; scan < MAX_SCANS; scan++) {
       var now = connections();
-      now.removeAll(cut);
+      now.removeAll(blocked);
       if (now.isEmpty()) return;
-      apply("add element inet " + table + " pairs " + braces(now));
-      cut.addAll(now);
+      apply("add element inet " + table + " pairs " + portPairSet(now));
+      blocked.addAll(now);
     }
   }
 
@@ -145,9 +151,11 @@ public final class Partition implements Fault {
         pid(cluster.node(node)), otherNodes().stream().map(this::pid).toList());
   }
 
-  /** The whole table; nft takes it in one step. */
-  private String rules(String one, String rest, Set<Connections.End> cut) {
-    var elements = cut.isEmpty() ? "" : " elements = " + braces(cut) + ";";
+  /**
+   * Returns the definition of the complete nftables table, which {@code nft} applies atomically.
+   */
+  private String rules(String nodeCgroup, String peerCgroup, Set<Connections.End> blocked) {
+    var elements = blocked.isEmpty() ? "" : " elements = " + portPairSet(blocked) + ";";
     return """
     table inet %s {
       set pairs { type inet_service . inet_service;%s }
@@ -160,11 +168,16 @@ public final class Partition implements Fault {
     }
     """
         .formatted(
-            table, elements, one, ports(otherNodes()), rest, ports(List.of(cluster.node(node))));
+            table,
+            elements,
+            nodeCgroup,
+            ports(otherNodes()),
+            peerCgroup,
+            ports(List.of(cluster.node(node))));
   }
 
-  /** Both directions of each. */
-  private static String braces(Set<Connections.End> ends) {
+  /** Formats the port pairs of the connections, in both directions, as an nftables set. */
+  private static String portPairSet(Set<Connections.End> ends) {
     var pairs = new TreeSet<String>();
     for (var end : ends) {
       pairs.add(end.local() + " . " + end.remote());
@@ -175,7 +188,7 @@ public final class Partition implements Fault {
 
   private static String ports(List<LocalNode> nodes) {
     return nodes.stream()
-        .flatMap(each -> each.ports().stream())
+        .flatMap(localNode -> localNode.ports().stream())
         .map(String::valueOf)
         .collect(Collectors.joining(", "));
   }
@@ -183,22 +196,22 @@ public final class Partition implements Fault {
   @Override
   public void undo() throws IOException {
     deleteTable();
-    if (cutOff != null) cutOff.dissolve();
-    if (others != null) others.dissolve();
-    if (guard != null) guard.release();
+    if (isolatedGroup != null) isolatedGroup.delete();
+    if (peerGroup != null) peerGroup.delete();
+    if (watchdog != null) watchdog.release();
   }
 
   private void deleteTable() throws IOException {
-    // Added first, so that there is something to delete in any case.
+    // Add the table first, so that deleting it succeeds even if it did not exist.
     apply("add table inet %s\ndelete table inet %s\n".formatted(table, table));
   }
 
   private List<LocalNode> otherNodes() {
-    return from.stream().map(cluster::node).toList();
+    return peers.stream().map(cluster::node).toList();
   }
 
-  private long pid(LocalNode each) {
-    return NodeProcess.find(each).map(ProcessHandle::pid).orElse(-1L);
+  private long pid(LocalNode localNode) {
+    return NodeProcess.find(localNode).map(ProcessHandle::pid).orElse(-1L);
   }
 
   private String groupName(String role) {

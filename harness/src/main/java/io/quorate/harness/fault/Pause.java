@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The node's process is frozen (SIGSTOP): its connections stay open and nothing answers. */
+/** Pauses a node with SIGSTOP. Its connections stay open, but it does not respond. */
 public final class Pause implements Fault {
   private final String node;
   private final LocalCluster cluster;
-  private @Nullable RecoveryWatchdog guard;
+  private @Nullable RecoveryWatchdog watchdog;
 
   public Pause(String node, LocalCluster cluster) {
     this.node = node;
@@ -28,13 +28,13 @@ public final class Pause implements Fault {
 
   @Override
   public void prepare() throws IOException {
-    guard =
+    watchdog =
         RecoveryWatchdog.start(
-            "kill -CONT " + cluster.process(cluster.node(node)).pid(), longest());
+            "kill -CONT " + cluster.process(cluster.node(node)).pid(), maxDuration());
   }
 
   @Override
-  public void strike() throws IOException, InterruptedException {
+  public void inject() throws IOException, InterruptedException {
     NodeProcess.signal("STOP", cluster.process(cluster.node(node)));
   }
 
@@ -42,6 +42,6 @@ public final class Pause implements Fault {
   public void undo() throws IOException, InterruptedException {
     var process = process();
     if (process.isPresent()) NodeProcess.signal("CONT", process.get());
-    if (guard != null) guard.release();
+    if (watchdog != null) watchdog.release();
   }
 }

@@ -10,36 +10,42 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The primary's process ends at once (SIGKILL), and a replica is promoted; undone by starting it
- * again: it writes down what only it had, and follows.
+ * Kills the primary with SIGKILL and promotes a replica. Reverting the fault restarts the old
+ * primary, which saves its unreplicated writes to a rollback file and rejoins as a replica.
  */
 public final class PrimaryKill implements Fault {
-  /** In which the replicas have just begun to follow the new primary. */
-  private static final Duration PAUSE = Duration.ofSeconds(3);
+  /**
+   * The delay before the second kill, chosen so that the replicas have only just started to follow
+   * the new primary.
+   */
+  private static final Duration KILL_INTERVAL = Duration.ofSeconds(3);
 
   private final String node;
   private final int times;
-  private final Optional<String> refusal;
+  private final Optional<String> unsupportedReason;
   private final LocalCluster cluster;
   private final Replication replication;
   private final List<Kill> killed = new ArrayList<>();
   private OptionalLong promotedNanos = OptionalLong.empty();
 
   /**
-   * @param times 2: the one that was promoted dies, too, three seconds later
-   * @param refusal see {@link Fault#refusal}
+   * Creates a fault that kills one or more successive primaries.
+   *
+   * @param times the number of primaries to kill; 2 also kills the new primary three seconds after
+   *     its promotion
+   * @param unsupportedReason the reason why this fault cannot be injected, or empty if it can
    */
   public PrimaryKill(
       String node,
       int times,
-      Optional<String> refusal,
+      Optional<String> unsupportedReason,
       LocalCluster cluster,
       Replication replication) {
     this.node = node;
     this.times = times;
-    this.refusal = refusal;
+    this.unsupportedReason = unsupportedReason;
     this.cluster = cluster;
-    this.replication = replication.withTimeout(Kill.START);
+    this.replication = replication.withTimeout(Kill.START_TIMEOUT);
   }
 
   @Override
@@ -48,24 +54,27 @@ public final class PrimaryKill implements Fault {
   }
 
   @Override
-  public Optional<String> refusal() {
-    return refusal;
+  public Optional<String> unsupportedReason() {
+    return unsupportedReason;
   }
 
-  /** The cluster stands still until the promotion, which is a part of it. */
+  /**
+   * Returns false to skip the availability check, because the outage until the promotion is an
+   * intended part of this fault.
+   */
   @Override
   public boolean stopsNode() {
     return false;
   }
 
   @Override
-  public void strike() throws IOException, InterruptedException {
+  public void inject() throws IOException, InterruptedException {
     var primary = node;
     for (var time = 1; time <= times; time++) {
-      if (time > 1) Thread.sleep(PAUSE);
+      if (time > 1) Thread.sleep(KILL_INTERVAL);
       var kill = new Kill(primary, cluster);
       killed.add(kill);
-      kill.strike();
+      kill.inject();
       if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());
       primary = replication.promote("", true).to();
     }

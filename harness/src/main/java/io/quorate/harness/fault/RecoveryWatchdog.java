@@ -8,15 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A small process of the system's shell that undoes a fault when the drill cannot any more: within
- * a second of the drill's death, whatever it died of, and at the latest when the fault has lasted
- * far too long.
+ * A shell process that reverts a fault if the drill cannot. It acts within a second after the drill
+ * process exits for any reason, or when the fault has lasted well beyond its maximum duration.
  */
 final class RecoveryWatchdog {
   private static final Duration MARGIN = Duration.ofSeconds(30);
 
-  // $1 seconds at most, $2 whose life is watched, $3 what undoes the fault.
-  private static final String WATCH =
+  // Arguments: $1 is the timeout in seconds, $2 the PID to watch, $3 the command that reverts the
+  // fault.
+  private static final String SCRIPT =
       "i=0; while [ $i -lt $1 ] && kill -0 $2 2>/dev/null; do sleep 1; i=$((i+1)); done; eval"
           + " \"$3\"";
 
@@ -27,29 +27,29 @@ final class RecoveryWatchdog {
   }
 
   /**
-   * Starts it; it outlives us and our terminal.
+   * Starts a watchdog for the current process. The watchdog outlives this process and its terminal.
    *
-   * @param undo a command of the shell that does no harm when there is nothing to undo
+   * @param undo a shell command that reverts the fault and is harmless if the fault is not active
    */
-  static RecoveryWatchdog start(String undo, Duration longest) throws IOException {
-    return start(undo, longest, ProcessHandle.current());
+  static RecoveryWatchdog start(String undo, Duration maxDuration) throws IOException {
+    return start(undo, maxDuration, ProcessHandle.current());
   }
 
-  /** The same, watching another life. */
-  static RecoveryWatchdog start(String undo, Duration longest, ProcessHandle watched)
+  /** Starts a watchdog for the given process. */
+  static RecoveryWatchdog start(String undo, Duration maxDuration, ProcessHandle watched)
       throws IOException {
     var command = new ArrayList<>(NodeProcess.detached());
-    command.addAll(List.of("/bin/sh", "-c", WATCH, "quorate-drill-guard"));
-    command.add(Long.toString(longest.plus(MARGIN).toSeconds()));
+    command.addAll(List.of("/bin/sh", "-c", SCRIPT, "quorate-drill-guard"));
+    command.add(Long.toString(maxDuration.plus(MARGIN).toSeconds()));
     command.add(Long.toString(watched.pid()));
     command.add(undo);
-    var nothing = new File("/dev/null");
+    var devNull = new File("/dev/null");
     return new RecoveryWatchdog(
         new ProcessBuilder(command)
             .directory(new File("/"))
-            .redirectInput(nothing)
-            .redirectOutput(ProcessBuilder.Redirect.to(nothing))
-            .redirectError(ProcessBuilder.Redirect.to(nothing))
+            .redirectInput(devNull)
+            .redirectOutput(ProcessBuilder.Redirect.to(devNull))
+            .redirectError(ProcessBuilder.Redirect.to(devNull))
             .start());
   }
 
@@ -57,10 +57,12 @@ final class RecoveryWatchdog {
     return process.isAlive();
   }
 
-  /** The fault is undone: nothing is left to guard. */
+  /**
+   * Stops the watchdog without running its command. Call this after the fault has been reverted.
+   */
   void release() {
-    var sleeping = process.descendants().toList();
+    var children = process.descendants().toList();
     process.destroyForcibly();
-    sleeping.forEach(ProcessHandle::destroyForcibly);
+    children.forEach(ProcessHandle::destroyForcibly);
   }
 }

@@ -5,17 +5,19 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The node is stopped as for an upgrade (SIGTERM); undone by starting it again. */
+/**
+ * Stops a node gracefully with SIGTERM, as for an upgrade. Reverting the fault restarts the node.
+ */
 public record Stop(String node, LocalCluster cluster) implements Fault {
   private static final Duration GRACE = Duration.ofSeconds(30);
 
   @Override
-  public void strike() throws IOException, InterruptedException {
+  public void inject() throws IOException, InterruptedException {
     var _ = cluster.stop(List.of(cluster.node(node)), GRACE);
   }
 
   @Override
   public void undo() throws IOException, InterruptedException {
-    cluster.startAndAwait(cluster.node(node), Kill.START);
+    cluster.startAndAwait(cluster.node(node), Kill.START_TIMEOUT);
   }
 }

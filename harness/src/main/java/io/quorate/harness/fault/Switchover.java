@@ -5,13 +5,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A replica becomes the primary while the old one lives, as before maintenance.
+ * Promotes a replica while the primary is still running, as for planned maintenance.
  *
- * @param node the primary
- * @param replica that takes over
+ * @param node the name of the current primary
+ * @param replica the name of the replica to promote
  */
 public record Switchover(
-    String node, String replica, Optional<String> refusal, Replication replication)
+    String node, String replica, Optional<String> unsupportedReason, Replication replication)
     implements Fault {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -21,7 +21,7 @@ public record Switchover(
   }
 
   @Override
-  public void strike() {
+  public void inject() {
     var _ = replication.withTimeout(TIMEOUT).promote(replica, false);
   }
 }

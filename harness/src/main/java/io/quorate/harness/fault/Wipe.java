@@ -5,12 +5,12 @@ import io.quorate.harness.os.Directories;
 import java.io.IOException;
 
 /**
- * The node's process is killed and its data directory emptied: a disk that was replaced. Undone by
- * starting it: it joins as a new peer and gets everything from the others.
+ * Simulates a disk replacement by killing a node and emptying its data directory. Reverting the
+ * fault restarts the node, which joins as a new peer and copies all data from the other members.
  */
 public record Wipe(String node, LocalCluster cluster) implements Fault {
   @Override
-  public void strike() throws IOException, InterruptedException {
+  public void inject() throws IOException, InterruptedException {
     var local = cluster.node(node);
     cluster.kill(local, cluster.process(local));
     Directories.empty(local.data());
@@ -18,6 +18,6 @@ public record Wipe(String node, LocalCluster cluster) implements Fault {
 
   @Override
   public void undo() throws IOException, InterruptedException {
-    cluster.startAndAwait(cluster.node(node), Kill.START);
+    cluster.startAndAwait(cluster.node(node), Kill.START_TIMEOUT);
   }
 }

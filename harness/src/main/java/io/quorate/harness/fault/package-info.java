@@ -1,16 +1,16 @@
 /**
- * What goes wrong in a drill: one {@link io.quorate.harness.fault.Fault} per class, each real, each
- * undone.
+ * The faults that drills inject. Each class implements one real, reversible {@link
+ * io.quorate.harness.fault.Fault}.
  *
- * <p>{@code refusal} looks and changes nothing, so that what cannot be done is told before anything
- * is. {@code undo} may be called at any time, also before {@code strike}, in the middle of it, and
- * from another thread when the drill is interrupted: it makes whole what it finds broken. Faults
- * that outlive a process of their own (a frozen node, a packet filter, a frozen file system) also
- * have a {@link io.quorate.harness.fault.RecoveryWatchdog}, which undoes them when the drill itself
- * is killed.
+ * <p>{@code unsupportedReason} checks the prerequisites without changing anything, so a drill can
+ * be rejected before it starts. {@code undo} reverts whatever has taken effect. It may be called at
+ * any time, including before {@code inject}, after a partial injection, and from another thread
+ * when the drill is interrupted. Faults that would persist after the drill process exits (a paused
+ * node, packet filter rules, a frozen file system) also start a {@link
+ * io.quorate.harness.fault.RecoveryWatchdog}, which reverts them if the drill is killed.
  *
- * <p>Faults of this machine work on the processes of a local cluster ({@code
- * io.quorate.harness.local}); hand-overs work by the cluster's own calls, on any cluster.
+ * <p>Process, network and disk faults require a local cluster ({@code io.quorate.harness.local}).
+ * Leadership transfers use the admin API and work on any cluster.
  */
 @NullMarked
 package io.quorate.harness.fault;

@@ -2,11 +2,14 @@ package io.quorate.harness.load;
 
 import java.util.concurrent.CountDownLatch;
 
-/** The time, and waiting for it; tests have their own. */
+/** A source of time and timed waits that tests can replace. */
 interface Clock {
-  /** On the scale of {@link System#nanoTime}. */
+  /** Returns the current time on the same scale as {@link System#nanoTime}. */
   long nanos();
 
-  /** Waits for the latch, at most until that moment; whether it opened. */
-  boolean await(CountDownLatch latch, long until) throws InterruptedException;
+  /**
+   * Waits until the latch is released or the clock reaches the deadline. Returns whether the latch
+   * was released.
+   */
+  boolean await(CountDownLatch latch, long deadline) throws InterruptedException;
 }

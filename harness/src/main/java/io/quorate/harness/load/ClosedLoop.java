@@ -10,26 +10,30 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that each have one operation outstanding, spread over the targets. A caller is an object
- * and no thread: its next operation begins where its last one ended. After a failure it pauses.
+ * A closed-loop load generator. Its callers are spread over the targets, and each keeps one
+ * operation outstanding. A caller has no thread of its own: it sends its next operation on the
+ * thread that completed the previous one, or after a pause if that operation failed.
  */
 final class ClosedLoop implements Generator {
-  private final LoadRecorder recording;
+  private final LoadRecorder recorder;
   private final Clock clock;
   private final Executor afterPause;
   private final List<Caller> callers = new ArrayList<>();
   private final CountDownLatch idle;
   private volatile boolean stopped;
 
-  /** {@code afterPause} runs what it is given later. */
+  /**
+   * Creates a generator with {@code count} callers. {@code afterPause} must run its tasks after a
+   * delay.
+   */
   ClosedLoop(
       LoadPlan plan,
       List<? extends Target> targets,
       int count,
-      LoadRecorder recording,
+      LoadRecorder recorder,
       Clock clock,
       Executor afterPause) {
-    this.recording = recording;
+    this.recorder = recorder;
     this.clock = clock;
     this.afterPause = afterPause;
     var random = new SplittableRandom(plan.seed());
@@ -62,23 +66,25 @@ final class ClosedLoop implements Generator {
   }
 
   /*
-   * Two threads may meet in a caller: the one that sends, and the one that completes what it sent, which may be the same if the
-   * future is complete at once. Whoever comes while somebody is in the loop of run() only raises `turns`, and that one sends. So
-   * the stack does not grow, the fields have one user at a time, and no caller has two operations outstanding.
+   * Two threads can enter a caller: the one that sends an operation and the one that completes it.
+   * They are the same thread if the future is already complete. A thread that arrives while the
+   * loop in run() is active only increments `turns`, and the active thread sends the next
+   * operation. This keeps the stack from growing, confines the fields to one thread at a time, and
+   * ensures that a caller never has two operations outstanding.
    */
   private final class Caller implements Runnable, BiConsumer<Object, Throwable> {
     private final Target target;
     private final RandomChoices choices;
     private final AtomicInteger turns = new AtomicInteger();
     private OperationKind kind = OperationKind.PUT;
-    private long began;
+    private long startNanos;
 
     Caller(Target target, RandomChoices choices) {
       this.target = target;
       this.choices = choices;
     }
 
-    /** It is this caller's turn. */
+    /** Sends this caller's next operation, or leaves it to the thread that is already sending. */
     @Override
     public void run() {
       if (turns.getAndIncrement() > 0) return;
@@ -93,13 +99,13 @@ final class ClosedLoop implements Generator {
         return;
       }
       kind = choices.kind();
-      began = clock.nanos();
+      startNanos = clock.nanos();
       var _ = choices.send(kind, target).whenComplete(this);
     }
 
     @Override
-    public void accept(@Nullable Object answer, @Nullable Throwable thrown) {
-      if (recording.ended(kind, began, target, answer, thrown)) run();
+    public void accept(@Nullable Object response, @Nullable Throwable thrown) {
+      if (recorder.recordCompletion(kind, startNanos, target, response, thrown)) run();
       else afterPause.execute(this);
     }
   }

@@ -1,9 +1,9 @@
 package io.quorate.harness.load;
 
 /**
- * Why an operation failed.
+ * Describes why an operation failed.
  *
- * @param code a word that errors are counted by
- * @param unknown whether a put may have happened nevertheless
+ * @param code the error code under which the failure is counted
+ * @param unknown whether a put may have been applied despite the failure
  */
 public record Failure(String code, boolean unknown) {}

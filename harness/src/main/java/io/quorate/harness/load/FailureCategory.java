@@ -1,6 +1,9 @@
 package io.quorate.harness.load;
 
-/** What failures are counted by. A get changes nothing, so its outcome is never unknown. */
+/**
+ * The key by which failures are grouped and counted. A get has no side effects, so its outcome is
+ * never unknown.
+ */
 record FailureCategory(OperationKind kind, String code, boolean unknown) {
   static FailureCategory of(OperationKind kind, Failure failure) {
     return new FailureCategory(

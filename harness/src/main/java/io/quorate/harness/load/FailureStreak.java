@@ -1,26 +1,29 @@
 package io.quorate.harness.load;
 
-/** Since when operations do nothing but fail. Not for several threads. */
+/** Tracks how long all operations have been failing. Not thread-safe. */
 final class FailureStreak {
-  private long answered;
+  private long lastSuccess;
   private boolean failing;
   private long since;
 
-  FailureStreak(long began) {
-    answered = began;
+  FailureStreak(long startNanos) {
+    lastSuccess = startNanos;
   }
 
-  void see(Interval interval) {
+  void update(Interval interval) {
     if (interval.operations() > 0) {
-      answered = interval.to();
+      lastSuccess = interval.to();
       failing = false;
     } else if (!failing && interval.errors() > 0) {
       failing = true;
-      since = Math.max(answered, interval.oldestFailure());
+      since = Math.max(lastSuccess, interval.oldestFailure());
     }
   }
 
-  /** How long by now: from when the first of them began. 0 without a failure. */
+  /**
+   * Returns the time since the first operation of the current failure streak started, or 0 if
+   * operations are not failing.
+   */
   long nanos(long now) {
     return failing ? now - since : 0;
   }

@@ -2,16 +2,19 @@ package io.quorate.harness.load;
 
 import java.util.concurrent.CountDownLatch;
 
-/** Sends operations from its start until it is stopped. */
+/** Sends operations continuously from {@link #start} until {@link #stop}. */
 interface Generator {
   void start();
 
-  /** Sends no more; what is outstanding comes to its end. */
+  /** Stops sending new operations. Outstanding operations are allowed to complete. */
   void stop();
 
-  /** Opens when it was stopped and nothing is outstanding. */
+  /**
+   * Returns a latch that is released once the generator has stopped and no operations are
+   * outstanding.
+   */
   CountDownLatch idle();
 
-  /** After it was stopped: operations that have not ended. */
+  /** Returns the number of operations that have not completed. Valid only after {@link #stop}. */
   long unfinished();
 }

@@ -4,10 +4,10 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * What ended between two moments.
+ * The results of the operations that completed during one sampling interval.
  *
- * @param latencies of operations that succeeded, in nanoseconds
- * @param oldestFailure when that of the failed operations began which began first
+ * @param latencies the latencies of the successful operations, in nanoseconds
+ * @param oldestFailure the earliest start time of any failed operation
  */
 record Interval(
     long from,
@@ -21,7 +21,7 @@ record Interval(
     return to - from;
   }
 
-  /** How many succeeded. */
+  /** Returns the number of successful operations. */
   long operations() {
     return latencies.put().getTotalCount() + latencies.get().getTotalCount();
   }

@@ -3,11 +3,11 @@ package io.quorate.harness.load;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The keys of a load: a prefix and a number of ten digits, from 0, so that the order of the keys is
- * that of the numbers and nothing else lies between them.
+ * The key space of a load test. Each key is a prefix followed by a zero-padded ten-digit number
+ * starting at 0, so the keys sort in numeric order and form a contiguous range.
  */
 public final class Keys {
-  public static final int MOST = 100_000_000;
+  public static final int MAX_COUNT = 100_000_000;
 
   private static final int DIGITS = 10;
 
@@ -15,8 +15,9 @@ public final class Keys {
   private final int count;
 
   public Keys(String prefix, int count) {
-    if (count < 1 || count > MOST) {
-      throw new IllegalArgumentException("keys are 1 to %,d; found %,d".formatted(MOST, count));
+    if (count < 1 || count > MAX_COUNT) {
+      throw new IllegalArgumentException(
+          "key count must be between 1 and %,d; found %,d".formatted(MAX_COUNT, count));
     }
     this.first = (prefix + "0".repeat(DIGITS)).getBytes(StandardCharsets.UTF_8);
     this.count = count;
@@ -26,7 +27,10 @@ public final class Keys {
     return count;
   }
 
-  /** A new array; {@code key(count())} is the first byte string after all keys. */
+  /**
+   * Returns the key with the given number as a new array. {@code key(count())} is the exclusive
+   * upper bound of the key range.
+   */
   public byte[] key(int number) {
     var key = first.clone();
     var rest = number;

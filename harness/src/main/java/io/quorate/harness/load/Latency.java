@@ -3,10 +3,10 @@ package io.quorate.harness.load;
 import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
-/** How latencies are distributed, in nanoseconds. */
+/** Summary statistics of a latency distribution, in nanoseconds. */
 public record Latency(double mean, long min, long p50, long p90, long p99, long p999, long max) {
 
-  /** Of all of them together; empty when there is none. */
+  /** Returns the statistics of the merged histograms, or empty if they contain no samples. */
   static Optional<Latency> of(Histogram... parts) {
     var all = LoadRecorder.histogram();
     for (var part : parts) all.add(part);

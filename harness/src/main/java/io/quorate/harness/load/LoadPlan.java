@@ -3,23 +3,23 @@ package io.quorate.harness.load;
 import java.util.List;
 
 /**
- * What is sent: gets and puts of keys that are drawn uniformly.
+ * Describes a workload of gets and puts on uniformly distributed keys.
  *
- * @param valueSize bytes of a value
- * @param readShare part of the operations that are gets, 0 to 1
- * @param seed repeats the choices, not the timing
+ * @param valueSize the size of each value in bytes
+ * @param readShare the fraction of operations that are gets, from 0 to 1
+ * @param seed the random seed, which reproduces the choice of operations but not their timing
  */
 public record LoadPlan(Keys keys, int valueSize, double readShare, long seed) {
   public LoadPlan {
     if (valueSize < 0) {
-      throw new IllegalArgumentException("a value has at least 0 bytes; found " + valueSize);
+      throw new IllegalArgumentException("value size must not be negative; found " + valueSize);
     }
     if (!(readShare >= 0 && readShare <= 1)) {
-      throw new IllegalArgumentException("a share is 0 to 1; found " + readShare);
+      throw new IllegalArgumentException("read share must be between 0 and 1; found " + readShare);
     }
   }
 
-  /** What it consists of. */
+  /** Returns the kinds of operations that this workload contains. */
   public List<OperationKind> kinds() {
     if (readShare == 0) return List.of(OperationKind.PUT);
     return readShare == 1

@@ -12,21 +12,24 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of operations since somebody last looked. For all threads; a success takes no lock
- * and allocates nothing. Only one thread looks.
+ * Records the latencies and failures of operations. Any thread may record results, and recording a
+ * success neither locks nor allocates. Only one thread may call {@link #interval}.
  */
 final class LoadRecorder {
-  /** Longer ones count as so long. */
-  private static final long LONGEST_NANOS = TimeUnit.DAYS.toNanos(1);
+  /** The highest recordable latency. Longer latencies are clamped to this value. */
+  private static final long MAX_LATENCY_NANOS = TimeUnit.DAYS.toNanos(1);
 
-  /** Three digits: what is reported is less than 0.1 % above what was measured. */
-  private static final int DIGITS = 3;
+  /**
+   * The histogram precision. With three significant digits, a reported value is less than 0.1%
+   * above the measured one.
+   */
+  private static final int SIGNIFICANT_DIGITS = 3;
 
   private static final Failure NO_VALUE = new Failure("NOT_FOUND", false);
 
   private final Clock clock;
   private final PerKind<Recorder> latencies =
-      PerKind.each(() -> new Recorder(LONGEST_NANOS, DIGITS));
+      PerKind.create(() -> new Recorder(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS));
   private final Map<FailureCategory, LongAdder> failures = new ConcurrentHashMap<>();
   private final LongAccumulator oldestFailure = new LongAccumulator(Long::min, Long.MAX_VALUE);
   private final LongAdder notSent = new LongAdder();
@@ -37,34 +40,34 @@ final class LoadRecorder {
     from = clock.nanos();
   }
 
-  /** An empty one to add up what is recorded. */
+  /** Returns an empty histogram for accumulating recorded latencies. */
   static Histogram histogram() {
-    return new Histogram(LONGEST_NANOS, DIGITS);
+    return new Histogram(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS);
   }
 
-  /** An operation has ended, which began then; whether it succeeded. */
-  boolean ended(
+  /** Records the completion of an operation and returns whether it succeeded. */
+  boolean recordCompletion(
       OperationKind kind,
-      long began,
+      long startNanos,
       Target target,
-      @Nullable Object answer,
+      @Nullable Object response,
       @Nullable Throwable thrown) {
     if (thrown != null) {
-      failed(FailureCategory.of(kind, target.failure(unwrap(thrown))), began);
+      recordFailure(FailureCategory.of(kind, target.failure(unwrap(thrown))), startNanos);
       return false;
     }
-    if (kind == OperationKind.GET && !target.isHit(answer)) {
-      failed(FailureCategory.of(kind, NO_VALUE), began);
+    if (kind == OperationKind.GET && !target.isHit(response)) {
+      recordFailure(FailureCategory.of(kind, NO_VALUE), startNanos);
       return false;
     }
-    var took = Math.max(0, clock.nanos() - began);
-    latencies.of(kind).recordValue(Math.min(took, LONGEST_NANOS));
+    var elapsed = Math.max(0, clock.nanos() - startNanos);
+    latencies.of(kind).recordValue(Math.min(elapsed, MAX_LATENCY_NANOS));
     return true;
   }
 
-  private void failed(FailureCategory failed, long began) {
-    failures.computeIfAbsent(failed, each -> new LongAdder()).increment();
-    oldestFailure.accumulate(began);
+  private void recordFailure(FailureCategory category, long startNanos) {
+    failures.computeIfAbsent(category, key -> new LongAdder()).increment();
+    oldestFailure.accumulate(startNanos);
   }
 
   private static Throwable unwrap(Throwable thrown) {
@@ -72,23 +75,23 @@ final class LoadRecorder {
     return thrown instanceof CompletionException && cause != null ? cause : thrown;
   }
 
-  /** So many operations were due and could not be sent. */
+  /** Records operations that were due but could not be sent. */
   void notSent(long count) {
     notSent.add(count);
   }
 
-  /** What ended since this was last asked. */
+  /** Returns the results recorded since the previous call and starts a new interval. */
   Interval interval() {
-    var began = from;
+    var startNanos = from;
     from = clock.nanos();
     var failed = new HashMap<FailureCategory, Long>();
     failures.forEach(
-        (each, counter) -> {
+        (key, counter) -> {
           var count = counter.sumThenReset();
-          if (count > 0) failed.put(each, count);
+          if (count > 0) failed.put(key, count);
         });
     return new Interval(
-        began,
+        startNanos,
         from,
         latencies.map(recorder -> recorder.getIntervalHistogram()),
         failed,

@@ -10,37 +10,44 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A load from its first operation to its report: warm-up, measured seconds, and the wait for what
- * is in flight at the end. It is given up when operations do nothing but fail for long. Runs once.
+ * Runs a load test on the calling thread: warms up, measures, waits for in-flight operations, and
+ * builds the report. The run is aborted if all operations fail for a prolonged period. An instance
+ * can be run only once.
  */
 public final class LoadRun {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** How often it is looked whether the operations in flight have ended. */
-  private static final long LOOK_NANOS = SECOND / 10;
+  /** The interval between checks while waiting for in-flight operations to complete. */
+  private static final long POLL_INTERVAL_NANOS = SECOND / 10;
 
-  /** How long operations in flight may take beyond their own deadline. */
+  /** How long to wait for in-flight operations beyond their own timeout. */
   private static final long GRACE_NANOS = 2 * SECOND;
 
-  /** And how long when somebody waits for the end. */
-  private static final long HURRY_NANOS = SECOND;
-
-  /** Failures that last shorter are an outage to be measured, not the end. */
-  private static final long LEAST_PATIENCE_NANOS = 10 * SECOND;
-
-  /** How long a caller pauses after a failure: an overloaded store must not be asked at once. */
-  private static final long PAUSE_MS = 50;
+  /** How long to wait for in-flight operations after the run has been interrupted. */
+  private static final long INTERRUPTED_DRAIN_NANOS = SECOND;
 
   /**
-   * How long it takes.
+   * The minimum time for which all operations must fail before the run is aborted. A shorter outage
+   * is measured instead.
+   */
+  private static final long MIN_FAILURE_TIMEOUT_NANOS = 10 * SECOND;
+
+  /**
+   * How long a caller pauses after a failure, so that an overloaded store is not retried
+   * immediately.
+   */
+  private static final long FAILURE_BACKOFF_MS = 50;
+
+  /**
+   * The durations of a run.
    *
-   * @param callTimeout after which the targets give an operation up
+   * @param callTimeout the time after which the targets fail an operation
    */
   public record Times(int warmUpSeconds, int seconds, Duration callTimeout) {}
 
   private final List<OperationKind> kinds;
   private final Generator generator;
-  private final LoadRecorder recording;
+  private final LoadRecorder recorder;
   private final Times times;
   private final Clock clock;
   private final FailureStreak streak;
@@ -52,54 +59,54 @@ public final class LoadRun {
   LoadRun(
       List<OperationKind> kinds,
       Generator generator,
-      LoadRecorder recording,
+      LoadRecorder recorder,
       Times times,
       Clock clock) {
     this.kinds = kinds;
     this.generator = generator;
-    this.recording = recording;
+    this.recorder = recorder;
     this.times = times;
     this.clock = clock;
     streak = new FailureStreak(clock.nanos());
   }
 
-  /** A run of the plan on these targets. */
+  /** Creates a run that sends the planned workload to the given targets. */
   public static LoadRun of(
-      LoadPlan plan, Schedule pace, List<? extends Target> targets, Times times) {
+      LoadPlan plan, Schedule schedule, List<? extends Target> targets, Times times) {
     var clock = new SystemClock();
-    var recording = new LoadRecorder(clock);
+    var recorder = new LoadRecorder(clock);
     var generator =
-        switch (pace) {
+        switch (schedule) {
           case Schedule.Closed closed ->
-              new ClosedLoop(plan, targets, closed.callers(), recording, clock, afterPause());
-          case Schedule.Open open -> new OpenLoop(plan, targets, open, recording, clock);
+              new ClosedLoop(plan, targets, closed.callers(), recorder, clock, afterPause());
+          case Schedule.Open open -> new OpenLoop(plan, targets, open, recorder, clock);
         };
-    return new LoadRun(plan.kinds(), generator, recording, times, clock);
+    return new LoadRun(plan.kinds(), generator, recorder, times, clock);
   }
 
   private static Executor afterPause() {
-    return CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS);
+    return CompletableFuture.delayedExecutor(FAILURE_BACKOFF_MS, TimeUnit.MILLISECONDS);
   }
 
   /**
-   * Does it.
+   * Runs the load test and returns its report.
    *
-   * @param interruption ends it when it opens
-   * @param progress is told every second
+   * @param interruption a latch that stops the run early when released
+   * @param progress the consumer of the sample taken each second
    */
   public Report run(CountDownLatch interruption, Consumer<SecondSample> progress)
       throws InterruptedException {
-    var _ = recording.interval(); // nothing yet; the first one begins here
+    var _ = recorder.interval(); // starts the first interval
     generator.start();
-    var ended = play(clock.nanos(), interruption, progress);
+    var result = measure(clock.nanos(), interruption, progress);
     generator.stop();
     drain(interruption);
-    var rest = recording.interval();
-    streak.see(rest);
+    var rest = recorder.interval();
+    streak.update(rest);
     late.add(rest);
     var totals = measured.nanos() > 0 ? measured : warmUp;
     return new Report(
-        verdict(ended, totals),
+        verdict(result, totals),
         kinds,
         totals,
         late,
@@ -108,21 +115,22 @@ public final class LoadRun {
         seconds);
   }
 
-  private RunResult play(long began, CountDownLatch interruption, Consumer<SecondSample> progress)
+  private RunResult measure(
+      long startNanos, CountDownLatch interruption, Consumer<SecondSample> progress)
       throws InterruptedException {
-    var all = times.warmUpSeconds() + times.seconds();
-    for (var number = 1; number <= all; number++) {
-      var interrupted = clock.await(interruption, began + number * SECOND);
-      progress.accept(look(number));
+    var totalSeconds = times.warmUpSeconds() + times.seconds();
+    for (var number = 1; number <= totalSeconds; number++) {
+      var interrupted = clock.await(interruption, startNanos + number * SECOND);
+      progress.accept(sample(number));
       if (interrupted) return RunResult.INTERRUPTED;
-      if (streak.nanos(clock.nanos()) >= patience()) return RunResult.UNANSWERED;
+      if (streak.nanos(clock.nanos()) >= failureTimeoutNanos()) return RunResult.UNANSWERED;
     }
     return RunResult.DONE;
   }
 
-  private SecondSample look(int number) {
-    var interval = recording.interval();
-    streak.see(interval);
+  private SecondSample sample(int number) {
+    var interval = recorder.interval();
+    streak.update(interval);
     var warm = number <= times.warmUpSeconds();
     (warm ? warmUp : measured).add(interval);
     var second = SecondSample.of(number, warm, interval);
@@ -130,29 +138,30 @@ public final class LoadRun {
     return second;
   }
 
-  private long patience() {
-    return Math.max(LEAST_PATIENCE_NANOS, 2 * times.callTimeout().toNanos());
+  private long failureTimeoutNanos() {
+    return Math.max(MIN_FAILURE_TIMEOUT_NANOS, 2 * times.callTimeout().toNanos());
   }
 
   private void drain(CountDownLatch interruption) throws InterruptedException {
     var since = clock.nanos();
-    while (!clock.await(generator.idle(), clock.nanos() + LOOK_NANOS)) {
-      var hurry = interruption.getCount() == 0;
-      var limit = hurry ? HURRY_NANOS : times.callTimeout().toNanos() + GRACE_NANOS;
+    while (!clock.await(generator.idle(), clock.nanos() + POLL_INTERVAL_NANOS)) {
+      var interrupted = interruption.getCount() == 0;
+      var limit =
+          interrupted ? INTERRUPTED_DRAIN_NANOS : times.callTimeout().toNanos() + GRACE_NANOS;
       if (clock.nanos() - since >= limit) return;
     }
   }
 
   /**
-   * What was sent last and failed shows that nobody answered at the end, if it waited for a good
-   * part of its deadline; a short refusal shows nothing.
+   * Returns the final result of the run. Trailing failures mean that the store was unresponsive
+   * only if they lasted at least half the call timeout; a quick rejection does not.
    */
-  private RunResult verdict(RunResult ended, Totals totals) {
-    if (ended != RunResult.DONE) return ended;
-    var silent = streak.nanos(clock.nanos()) >= times.callTimeout().toNanos() / 2;
-    var nothing = kinds.stream().allMatch(kind -> totals.operations(kind) == 0);
+  private RunResult verdict(RunResult result, Totals totals) {
+    if (result != RunResult.DONE) return result;
+    var unresponsive = streak.nanos(clock.nanos()) >= times.callTimeout().toNanos() / 2;
+    var noSuccesses = kinds.stream().allMatch(kind -> totals.operations(kind) == 0);
     var failed = !totals.failures().isEmpty() || !late.failures().isEmpty();
-    return silent || generator.unfinished() > 0 || (nothing && failed)
+    return unresponsive || generator.unfinished() > 0 || (noSuccesses && failed)
         ? RunResult.UNANSWERED
         : RunResult.DONE;
   }

@@ -7,12 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 
-/** Puts every key once, many at a time, so that gets find something. */
+/** Preloads every key with concurrent puts, so that later gets find a value. */
 public final class Loader {
-  private static final int MOST = 512;
-  private static final int MOST_BYTES = 32 << 20;
+  private static final int MAX_IN_FLIGHT = 512;
+  private static final int MAX_IN_FLIGHT_BYTES = 32 << 20;
 
-  /** What was put, and how long it took. */
+  /** The number of keys loaded and the time it took. */
   public record Loaded(long keys, double seconds) {
     public double keysPerSecond() {
       return seconds > 0 ? keys / seconds : 0;
@@ -21,19 +21,19 @@ public final class Loader {
 
   private Loader() {}
 
-  /** How many puts are outstanding at a time. */
+  /** Returns the maximum number of concurrent puts for the given value size. */
   public static int window(int valueSize) {
-    return Math.clamp(MOST_BYTES / Math.max(1, valueSize), 1, MOST);
+    return Math.clamp(MAX_IN_FLIGHT_BYTES / Math.max(1, valueSize), 1, MAX_IN_FLIGHT);
   }
 
   /**
-   * Loads the keys of the plan, unless it is stopped.
+   * Writes every key of the plan once, returning early if {@code stopped} becomes true.
    *
-   * @throws CompletionException with the cause of the first put that failed
+   * @throws CompletionException if a put fails; the cause is that of the first failure
    */
   public static Loaded load(
       LoadPlan plan, List<? extends Target> targets, BooleanSupplier stopped) {
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     var random = new SplittableRandom(plan.seed());
     var values = new Values(plan.valueSize(), random);
     var window = window(plan.valueSize());
@@ -45,6 +45,6 @@ public final class Loader {
       inFlight.add(target.put(plan.keys().key(sent), values.next(random)));
     }
     while (!inFlight.isEmpty()) inFlight.remove().join();
-    return new Loaded(sent, (System.nanoTime() - began) / 1e9);
+    return new Loaded(sent, (System.nanoTime() - startNanos) / 1e9);
   }
 }

@@ -9,24 +9,26 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends operations at a fixed rate, whatever became of the ones before, to the targets in turn. A
- * latency counts from when the operation was due, so it includes what the generator itself was
- * late: on an idle Linux the slack of its timers, 50 µs.
+ * An open-loop load generator that sends operations to the targets in round-robin order at a fixed
+ * rate, regardless of whether earlier operations have completed. Latency is measured from the
+ * scheduled send time, so it includes any delay in the generator itself; on an idle Linux system
+ * this is the timer slack of 50 µs.
  *
- * <p>One thread sends; all but {@link #stop}, {@link #idle} and {@link #unfinished} is its own.
+ * <p>A single thread sends all operations. Other threads may call only {@link #stop}, {@link #idle}
+ * and {@link #unfinished} while it runs.
  */
 final class OpenLoop implements Generator {
   private static final double SECOND_NANOS = 1e9;
 
   private final List<? extends Target> targets;
-  private final Schedule.Open pace;
-  private final LoadRecorder recording;
+  private final Schedule.Open schedule;
+  private final LoadRecorder recorder;
   private final Clock clock;
   private final RandomChoices choices;
   private final Thread thread =
       Thread.ofPlatform().daemon().name("bench-pace").unstarted(this::send);
 
-  /** Operations in flight, and one more until the thread sends no more. */
+  /** The number of in-flight operations, plus one until the sender thread has finished. */
   private final AtomicInteger outstanding = new AtomicInteger(1);
 
   private final CountDownLatch idle = new CountDownLatch(1);
@@ -38,12 +40,12 @@ final class OpenLoop implements Generator {
   OpenLoop(
       LoadPlan plan,
       List<? extends Target> targets,
-      Schedule.Open pace,
-      LoadRecorder recording,
+      Schedule.Open schedule,
+      LoadRecorder recorder,
       Clock clock) {
     this.targets = targets;
-    this.pace = pace;
-    this.recording = recording;
+    this.schedule = schedule;
+    this.recorder = recorder;
     this.clock = clock;
     var random = new SplittableRandom(plan.seed());
     choices = new RandomChoices(plan, new Values(plan.valueSize(), random), random);
@@ -77,27 +79,27 @@ final class OpenLoop implements Generator {
     finish();
   }
 
-  /** The first operation is due now. */
+  /** Starts the schedule, with the first operation due immediately. */
   void begin() {
     startedAt = clock.nanos();
   }
 
   private long due(long number) {
-    return startedAt + (long) (number * (SECOND_NANOS / pace.rate()));
+    return startedAt + (long) (number * (SECOND_NANOS / schedule.rate()));
   }
 
-  /** Sends what is due; answers for how many nanoseconds nothing more is. */
+  /** Sends all operations that are due and returns the nanoseconds until the next one is due. */
   long sendDue() {
     while (!stopped) {
       var due = due(next);
       var early = due - clock.nanos();
       if (early > 0) return early;
-      if (outstanding.get() > pace.most()) {
-        recording.notSent(1);
+      if (outstanding.get() > schedule.maxOutstanding()) {
+        recorder.notSent(1);
       } else {
         outstanding.incrementAndGet();
         var target = targets.get((int) (next % targets.size()));
-        var sent = new Sent(target, choices.kind(), due);
+        var sent = new PendingOperation(target, choices.kind(), due);
         var _ = choices.send(sent.kind, target).whenComplete(sent);
       }
       next++;
@@ -105,34 +107,37 @@ final class OpenLoop implements Generator {
     return 0;
   }
 
-  /** What was due when it was stopped, and was not sent because the generator was late. */
+  /**
+   * Finishes the run and counts as not sent the operations that were overdue when the generator was
+   * stopped.
+   */
   void finish() {
     var missed = 0L;
     while (due(next + missed) <= stoppedAt) missed++;
-    recording.notSent(missed);
-    ended();
+    recorder.notSent(missed);
+    decrementOutstanding();
   }
 
-  private void ended() {
+  private void decrementOutstanding() {
     if (outstanding.decrementAndGet() == 0) idle.countDown();
   }
 
-  /** An operation in flight. */
-  private final class Sent implements BiConsumer<Object, Throwable> {
+  /** The completion callback of an in-flight operation. */
+  private final class PendingOperation implements BiConsumer<Object, Throwable> {
     private final Target target;
     private final OperationKind kind;
     private final long due;
 
-    Sent(Target target, OperationKind kind, long due) {
+    PendingOperation(Target target, OperationKind kind, long due) {
       this.target = target;
       this.kind = kind;
       this.due = due;
     }
 
     @Override
-    public void accept(@Nullable Object answer, @Nullable Throwable thrown) {
-      var _ = recording.ended(kind, due, target, answer, thrown);
-      ended();
+    public void accept(@Nullable Object response, @Nullable Throwable thrown) {
+      var _ = recorder.recordCompletion(kind, due, target, response, thrown);
+      decrementOutstanding();
     }
   }
 }

@@ -2,12 +2,12 @@ package io.quorate.harness.load;
 
 import java.util.Locale;
 
-/** What an operation does. */
+/** The type of an operation in a load test. */
 public enum OperationKind {
   PUT,
   GET;
 
-  /** The word of reports: {@code put}. */
+  /** Returns the lowercase name used in reports, such as {@code put}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

@@ -3,10 +3,10 @@ package io.quorate.harness.load;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** One thing for each kind of operation. */
+/** Holds one value for each {@link OperationKind}. */
 record PerKind<T>(T put, T get) {
-  static <T> PerKind<T> each(Supplier<T> maker) {
-    return new PerKind<>(maker.get(), maker.get());
+  static <T> PerKind<T> create(Supplier<T> factory) {
+    return new PerKind<>(factory.get(), factory.get());
   }
 
   T of(OperationKind kind) {
@@ -16,7 +16,7 @@ record PerKind<T>(T put, T get) {
     };
   }
 
-  <R> PerKind<R> map(Function<T, R> change) {
-    return new PerKind<>(change.apply(put), change.apply(get));
+  <R> PerKind<R> map(Function<T, R> mapper) {
+    return new PerKind<>(mapper.apply(put), mapper.apply(get));
   }
 }

@@ -8,7 +8,10 @@ import io.quorate.client.QuorateException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A client of the cluster under load, with the preferences of its writes and of its reads. */
+/**
+ * Adapts a Quorate client to the load generator, with separately configured views for writes and
+ * reads.
+ */
 public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements Target {
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
@@ -21,14 +24,14 @@ public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements Target {
   }
 
   @Override
-  public boolean isHit(@Nullable Object answer) {
-    return answer instanceof GetResult result && result.found();
+  public boolean isHit(@Nullable Object response) {
+    return response instanceof GetResult result && result.found();
   }
 
   @Override
   public Failure failure(Throwable cause) {
-    return cause instanceof QuorateException known
-        ? new Failure(known.code().name(), known.outcome() == Outcome.UNKNOWN)
+    return cause instanceof QuorateException e
+        ? new Failure(e.code().name(), e.outcome() == Outcome.UNKNOWN)
         : new Failure(ErrorCode.INTERNAL.name(), true);
   }
 }

@@ -3,7 +3,7 @@ package io.quorate.harness.load;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** The random choices of one sender. Not for several threads at a time. */
+/** Chooses random operations, keys and values for one sender. Not thread-safe. */
 final class RandomChoices {
   private final LoadPlan plan;
   private final Values values;
@@ -15,12 +15,12 @@ final class RandomChoices {
     this.random = random;
   }
 
-  /** Of the next operation. */
+  /** Chooses the kind of the next operation. */
   OperationKind kind() {
     return random.nextDouble() < plan.readShare() ? OperationKind.GET : OperationKind.PUT;
   }
 
-  /** Sends an operation on some key; whatever goes wrong is in the future. */
+  /** Sends an operation on a random key. All failures are reported through the returned future. */
   CompletableFuture<?> send(OperationKind kind, Target target) {
     var key = plan.keys().key(random.nextInt(plan.keys().count()));
     try {
@@ -29,7 +29,7 @@ final class RandomChoices {
         case GET -> target.get(key);
       };
     } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e); // or the sender would be lost without a word
+      return CompletableFuture.failedFuture(e); // throwing would silently stop the sender
     }
   }
 }

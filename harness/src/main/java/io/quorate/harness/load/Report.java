@@ -6,43 +6,46 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** What a run has shown. */
+/** The throughput, latency and error statistics of a load test. */
 public final class Report {
-  private final RunResult ended;
+  private final RunResult result;
   private final List<OperationKind> kinds;
-  private final Totals inTime;
+  private final Totals measured;
   private final Totals late;
   private final long unfinished;
   private final boolean warmUpOnly;
   private final List<SecondSample> perSecond;
 
   Report(
-      RunResult ended,
+      RunResult result,
       List<OperationKind> kinds,
-      Totals inTime,
+      Totals measured,
       Totals late,
       long unfinished,
       boolean warmUpOnly,
       List<SecondSample> perSecond) {
-    this.ended = ended;
+    this.result = result;
     this.kinds = kinds;
-    this.inTime = inTime;
+    this.measured = measured;
     this.late = late;
     this.unfinished = unfinished;
     this.warmUpOnly = warmUpOnly;
     this.perSecond = List.copyOf(perSecond);
   }
 
-  public RunResult ended() {
-    return ended;
+  public RunResult result() {
+    return result;
   }
 
-  /** It did not last as long as it should have, or the store was gone at its end. */
+  /** Returns whether the run stopped early or the store was unresponsive at its end. */
   public boolean partial() {
-    return ended != RunResult.DONE;
+    return result != RunResult.DONE;
   }
 
-  /** It ended before the warm-up did: all figures are those of the warm-up. */
+  /**
+   * Returns whether the run stopped during the warm-up, in which case all figures describe the
+   * warm-up.
+   */
   public boolean warmUpOnly() {
     return warmUpOnly;
   }
@@ -51,18 +54,18 @@ public final class Report {
     return kinds;
   }
 
-  /** How long was measured. */
+  /** Returns the length of the measurement period in seconds. */
   public double seconds() {
-    return inTime.nanos() / 1e9;
+    return measured.nanos() / 1e9;
   }
 
-  /** Operations that succeeded within that time. */
+  /** Returns the number of operations that succeeded within the measurement period. */
   public long operations() {
     return kinds.stream().mapToLong(this::operations).sum();
   }
 
   public long operations(OperationKind kind) {
-    return inTime.operations(kind);
+    return measured.operations(kind);
   }
 
   public double opsPerSecond() {
@@ -74,46 +77,54 @@ public final class Report {
   }
 
   private double rate(long operations) {
-    return inTime.nanos() > 0 ? operations / seconds() : 0;
+    return measured.nanos() > 0 ? operations / seconds() : 0;
   }
 
-  /** Operations that were in flight at the end of that time and succeeded after it. */
+  /**
+   * Returns the number of operations that were in flight at the end of the measurement period and
+   * succeeded afterward.
+   */
   public long late() {
     return kinds.stream().mapToLong(late::operations).sum();
   }
 
-  /** Of all that succeeded, late or not; empty when none did. */
+  /**
+   * Returns the latency of all successful operations, including late ones, or empty if none
+   * succeeded.
+   */
   public Optional<Latency> latency() {
     return Latency.of(
-        inTime.latencies(OperationKind.PUT),
-        inTime.latencies(OperationKind.GET),
+        measured.latencies(OperationKind.PUT),
+        measured.latencies(OperationKind.GET),
         late.latencies(OperationKind.PUT),
         late.latencies(OperationKind.GET));
   }
 
   public Optional<Latency> latency(OperationKind kind) {
-    return Latency.of(inTime.latencies(kind), late.latencies(kind));
+    return Latency.of(measured.latencies(kind), late.latencies(kind));
   }
 
-  /** Operations that failed, late or not, those of unknown outcome included. */
+  /**
+   * Returns the number of failed operations, including late ones and those with an unknown outcome.
+   */
   public long errors() {
-    return count(failed -> true);
+    return count(category -> true);
   }
 
   public long errors(OperationKind kind) {
-    return count(failed -> failed.kind() == kind);
+    return count(category -> category.kind() == kind);
   }
 
-  /** Puts that failed and may have happened nevertheless. */
+  /** Returns the number of failed puts that may nevertheless have been applied. */
   public long unknown() {
     return count(FailureCategory::unknown);
   }
 
-  private long count(Predicate<FailureCategory> wanted) {
+  private long count(Predicate<FailureCategory> filter) {
     var all = 0L;
-    for (var totals : List.of(inTime, late)) {
+    for (var totals : List.of(measured, late)) {
       for (var failure : totals.failures().entrySet()) {
-        if (wanted.test(failure.getKey())) all += failure.getValue();
+        if (filter.test(failure.getKey())) all += failure.getValue();
       }
     }
     return all;
@@ -121,26 +132,28 @@ public final class Report {
 
   public Map<String, Long> errorsByCode() {
     var byCode = new TreeMap<String, Long>();
-    for (var totals : List.of(inTime, late)) {
-      totals.failures().forEach((failed, count) -> byCode.merge(failed.code(), count, Long::sum));
+    for (var totals : List.of(measured, late)) {
+      totals
+          .failures()
+          .forEach((category, count) -> byCode.merge(category.code(), count, Long::sum));
     }
     return byCode;
   }
 
   /**
-   * Operations of an open loop that were due and not sent: too many were outstanding, or the
-   * generator was late.
+   * Returns the number of open-loop operations that were due but not sent, because too many were
+   * outstanding or the generator fell behind.
    */
   public long notSent() {
-    return inTime.notSent() + late.notSent();
+    return measured.notSent() + late.notSent();
   }
 
-  /** Operations that were never answered in any way. */
+  /** Returns the number of operations that neither succeeded nor failed before the run finished. */
   public long unfinished() {
     return unfinished;
   }
 
-  /** All seconds, the warm-up included. */
+  /** Returns the sample for each second of the run, including the warm-up. */
   public List<SecondSample> perSecond() {
     return perSecond;
   }

@@ -5,11 +5,17 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A report for scripts. Its names are a contract: add, never rename. */
+/**
+ * Renders a load test report as JSON. Scripts depend on the field names, so fields may be added but
+ * never renamed.
+ */
 public final class ReportJson {
   private ReportJson() {}
 
-  /** Times are microseconds; null where no operation succeeded. */
+  /**
+   * Returns the JSON fields of a report. Latencies are in microseconds, and are null if no
+   * operation succeeded.
+   */
   public static Json.Fields of(Report report) {
     return Json.fields()
         .add("operations", report.operations())
@@ -17,7 +23,7 @@ public final class ReportJson {
         .add("latency_us", latency(report.latency()))
         .add("errors", report.errors())
         .add("partial", report.partial())
-        .add("ended", report.ended().toString())
+        .add("ended", report.result().toString())
         .add("warm_up_only", report.warmUpOnly())
         .add("seconds", thousandths(report.seconds()))
         .add("outcomes", outcomes(report))

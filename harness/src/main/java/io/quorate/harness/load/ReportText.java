@@ -6,25 +6,25 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/** A report for people. */
+/** Renders a load test report as human-readable text. */
 public final class ReportText {
   private ReportText() {}
 
-  /** A table, and below it whatever is not as it should be. */
+  /** Returns the results table, followed by a line for each kind of problem that occurred. */
   public static String of(Report report) {
     var text = new StringBuilder(table(report).toString());
     if (report.errors() > 0) {
       text.append(
-          "errors: %,d (%s), of them %,d puts of unknown outcome\n"
+          "errors: %,d (%s), including %,d puts with unknown outcome\n"
               .formatted(report.errors(), codes(report), report.unknown()));
     }
     if (report.notSent() > 0) {
       text.append(
-          "not sent: %,d, too many were outstanding or the generator was late\n"
+          "not sent: %,d (too many operations were outstanding, or the generator fell behind)\n"
               .formatted(report.notSent()));
     }
     if (report.unfinished() > 0) {
-      text.append("unfinished: %,d, never answered\n".formatted(report.unfinished()));
+      text.append("unfinished: %,d (no response received)\n".formatted(report.unfinished()));
     }
     if (report.partial()) text.append(partial(report)).append('\n');
     return text.toString();
@@ -70,17 +70,17 @@ public final class ReportText {
   }
 
   private static String partial(Report report) {
-    var why =
-        switch (report.ended()) {
+    var reason =
+        switch (report.result()) {
           case INTERRUPTED -> "interrupted";
-          case UNANSWERED -> "the store did not answer any more, or nothing but errors";
-          case DONE -> throw new IllegalArgumentException("it is whole");
+          case UNANSWERED -> "the store stopped responding or returned only errors";
+          case DONE -> throw new IllegalArgumentException("the report is not partial");
         };
-    return "PARTIAL: %s; these are %.1f s%s"
-        .formatted(why, report.seconds(), report.warmUpOnly() ? " of the warm-up" : "");
+    return "PARTIAL: %s; results cover %.1f s%s"
+        .formatted(reason, report.seconds(), report.warmUpOnly() ? " of the warm-up" : "");
   }
 
-  /** One line for a second that has passed. */
+  /** Returns a progress line for one completed second. */
   public static String progress(SecondSample second) {
     return "%4d s  %,9.0f/s  p50 %s  p99 %s  max %s%s%s"
         .formatted(

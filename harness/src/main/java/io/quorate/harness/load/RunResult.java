@@ -2,16 +2,16 @@ package io.quorate.harness.load;
 
 import java.util.Locale;
 
-/** How a run ended. */
+/** The reason why a load test finished. */
 public enum RunResult {
-  /** After its time. */
+  /** The run lasted for its full duration. */
   DONE,
-  /** Somebody asked for it. */
+  /** The user interrupted the run. */
   INTERRUPTED,
-  /** The store did not answer any more, or nothing but errors. */
+  /** The store stopped responding or returned only errors. */
   UNANSWERED;
 
-  /** The word of reports: {@code done}. */
+  /** Returns the lowercase name used in reports, such as {@code done}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

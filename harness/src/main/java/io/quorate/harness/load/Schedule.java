@@ -1,37 +1,41 @@
 package io.quorate.harness.load;
 
-/** When operations are sent. */
+/** Determines when a load generator sends operations. */
 public sealed interface Schedule {
-  /** Most operations outstanding at a time. */
-  int most();
+  /** Returns the maximum number of operations that may be outstanding at once. */
+  int maxOutstanding();
 
-  /** Every caller sends its next operation when its last one has ended. */
+  /**
+   * A closed loop, in which each caller sends its next operation when the previous one completes.
+   */
   record Closed(int callers) implements Schedule {
     public Closed {
       if (callers < 1) {
-        throw new IllegalArgumentException("there is at least 1 caller; found " + callers);
+        throw new IllegalArgumentException("caller count must be at least 1; found " + callers);
       }
     }
 
     @Override
-    public int most() {
+    public int maxOutstanding() {
       return callers;
     }
   }
 
   /**
-   * Operations are sent when their time has come, whatever became of the ones before; what would
-   * exceed {@code most} is not sent, and counted.
+   * An open loop, in which operations are sent at a fixed rate regardless of whether earlier ones
+   * have completed. Operations that would exceed the limit on outstanding operations are skipped
+   * and counted as not sent.
    *
-   * @param rate operations per second
+   * @param rate the number of operations per second
    */
-  record Open(double rate, int most) implements Schedule {
+  record Open(double rate, int maxOutstanding) implements Schedule {
     public Open {
       if (!(rate > 0)) {
-        throw new IllegalArgumentException("a rate is more than 0; found " + rate);
+        throw new IllegalArgumentException("rate must be positive; found " + rate);
       }
-      if (most < 1) {
-        throw new IllegalArgumentException("at least 1 may be outstanding; found " + most);
+      if (maxOutstanding < 1) {
+        throw new IllegalArgumentException(
+            "the limit on outstanding operations must be at least 1; found " + maxOutstanding);
       }
     }
   }

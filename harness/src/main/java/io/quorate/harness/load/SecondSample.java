@@ -3,12 +3,12 @@ package io.quorate.harness.load;
 import java.util.Optional;
 
 /**
- * One second of a run.
+ * The statistics for one second of a load test.
  *
- * @param number from 1, the warm-up included
- * @param seconds how long it really was
- * @param operations that succeeded
- * @param latency empty when none succeeded
+ * @param number the position of this second in the run, starting at 1 and including the warm-up
+ * @param seconds the actual length of the sampling interval
+ * @param operations the number of successful operations
+ * @param latency the latency of the successful operations, or empty if there were none
  */
 public record SecondSample(
     int number,

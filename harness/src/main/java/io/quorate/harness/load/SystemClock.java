@@ -3,7 +3,7 @@ package io.quorate.harness.load;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** The real time. */
+/** A clock backed by {@link System#nanoTime}. */
 final class SystemClock implements Clock {
   @Override
   public long nanos() {
@@ -11,7 +11,7 @@ final class SystemClock implements Clock {
   }
 
   @Override
-  public boolean await(CountDownLatch latch, long until) throws InterruptedException {
-    return latch.await(until - nanos(), TimeUnit.NANOSECONDS);
+  public boolean await(CountDownLatch latch, long deadline) throws InterruptedException {
+    return latch.await(deadline - nanos(), TimeUnit.NANOSECONDS);
   }
 }

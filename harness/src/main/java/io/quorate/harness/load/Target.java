@@ -4,9 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client of a store under load. For all threads. Its futures may complete on any thread, and
- * the next operation begins on it: callbacks that come in turn on few threads disturb least. Each
- * should complete by some deadline; the arrays are the target's to keep.
+ * A client of the store under test. Implementations must be thread-safe, should complete every
+ * future within a timeout, and may keep the arrays passed to them.
+ *
+ * <p>Futures may complete on any thread, and the next operation is sent from that thread. Running
+ * callbacks sequentially on a few threads distorts the measurement least.
  */
 public interface Target {
   CompletableFuture<?> put(byte[] key, byte[] value);
@@ -14,14 +16,14 @@ public interface Target {
   CompletableFuture<?> get(byte[] key);
 
   /**
-   * Whether the answer of a get holds a value: all keys have one when gets are measured, so the
-   * lack of it is an error.
+   * Returns whether the response to a get contains a value. All keys are loaded before gets are
+   * measured, so a miss counts as an error.
    */
-  default boolean isHit(@Nullable Object answer) {
+  default boolean isHit(@Nullable Object response) {
     return true;
   }
 
-  /** What a failed future means. Unless the target knows better, nobody knows what was done. */
+  /** Classifies the cause of a failed operation. By default, the outcome is considered unknown. */
   default Failure failure(Throwable cause) {
     return new Failure(cause.getClass().getSimpleName(), true);
   }

@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** Intervals added up. Not for several threads. */
+/** Accumulates the results of several sampling intervals. Not thread-safe. */
 final class Totals {
-  private final PerKind<Histogram> latencies = PerKind.each(LoadRecorder::histogram);
+  private final PerKind<Histogram> latencies = PerKind.create(LoadRecorder::histogram);
   private final Map<FailureCategory, Long> failures = new HashMap<>();
   private long notSent;
   private long nanos;
@@ -14,17 +14,17 @@ final class Totals {
   void add(Interval interval) {
     latencies.put().add(interval.latencies().put());
     latencies.get().add(interval.latencies().get());
-    interval.failures().forEach((failed, count) -> failures.merge(failed, count, Long::sum));
+    interval.failures().forEach((category, count) -> failures.merge(category, count, Long::sum));
     notSent += interval.notSent();
     nanos += interval.nanos();
   }
 
-  /** Of operations that succeeded. */
+  /** Returns the latency histogram of the successful operations of one kind. */
   Histogram latencies(OperationKind kind) {
     return latencies.of(kind);
   }
 
-  /** How many succeeded. */
+  /** Returns the number of successful operations of one kind. */
   long operations(OperationKind kind) {
     return latencies.of(kind).getTotalCount();
   }

@@ -4,11 +4,15 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Values of one size that differ and that no compression shrinks: slices of random bytes, because
- * making new ones for every put would cost more than the put. For all threads.
+ * Supplies varied, incompressible values of a fixed size. Values are slices of a pool of random
+ * bytes, because generating new bytes for each put would cost more than the put itself.
+ * Thread-safe.
  */
 final class Values {
-  /** So few that they stay in a processor's cache beside what else runs there. */
+  /**
+   * The range of slice offsets, kept small so that the pool fits in the CPU cache alongside other
+   * data.
+   */
   private static final int SPREAD_BYTES = 128 << 10;
 
   private final byte[] pool;

@@ -1,24 +1,25 @@
 /**
- * A load generator that knows no store and no command line: whatever implements {@link
- * io.quorate.harness.load.Target} can be driven and compared by it.
+ * A load generator that is independent of any store and of the command line. It can drive and
+ * compare any implementation of {@link io.quorate.harness.load.Target}.
  *
- * <p>{@link io.quorate.harness.load.LoadPlan} says what is sent, {@link
- * io.quorate.harness.load.Schedule} when, {@link io.quorate.harness.load.LoadRun} for how long; it
- * answers a {@link io.quorate.harness.load.Report}.
+ * <p>{@link io.quorate.harness.load.LoadPlan} defines the operations, and {@link
+ * io.quorate.harness.load.Schedule} defines when they are sent. {@link
+ * io.quorate.harness.load.LoadRun} runs them for a given duration and returns a {@link
+ * io.quorate.harness.load.Report}.
  *
- * <p>The path of an operation: {@code ClosedLoop} or {@code OpenLoop} lets {@code RandomChoices}
- * draw what to do and hands it to a target. When its future completes, {@code LoadRecorder} takes
- * its latency, on the thread of the target that completed it, without a lock; a caller of the
- * closed loop then begins its next one there. Once a second the thread of the run takes the {@code
- * Interval} out of the recording and adds it to the {@code Totals}. There is no thread per caller.
+ * <p>{@code ClosedLoop} or {@code OpenLoop} draws an operation from {@code RandomChoices} and sends
+ * it to a target. The thread that completes the future records the latency in {@code LoadRecorder}
+ * without locking and, in a closed loop, sends the caller's next operation. There is no thread per
+ * caller. Once a second, the thread that runs the test takes an {@code Interval} from the recorder
+ * and adds it to the {@code Totals}.
  *
- * <p>What is counted: operations that ended within the measured time make the throughput. Those
- * that were in flight at its end are waited for, and count for the latencies and the errors:
- * leaving them out would hide just the slow ones.
+ * <p>Throughput counts the operations that completed within the measurement period. Operations
+ * still in flight at its end are awaited and count toward latencies and errors, because omitting
+ * them would hide the slowest ones.
  *
- * <p>Coordinated omission: in the open loop a latency counts from when the operation should have
- * begun, so that a stall is seen by all operations that fell into it. In the closed loop callers
- * wait with the store; it measures throughput, and its latencies are those of callers who wait.
+ * <p>To avoid coordinated omission, the open loop measures latency from the scheduled send time, so
+ * a stall affects every operation scheduled during it. In the closed loop, callers stall along with
+ * the store; it measures throughput, and its latencies are those seen by blocking callers.
  */
 @NullMarked
 package io.quorate.harness.load;

@@ -12,31 +12,37 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What the build has recorded beside the runnable jar so that a JVM starts faster. JDK 25.0.0 to
- * 25.0.3 do not notice that a jar was replaced since, and run its old code. So {@code CACHE.sha256}
- * has the hashes of the jars that a cache was made of, and whoever names a cache to a JVM compares
- * them first.
+ * Validates the ahead-of-time (AOT) caches that the build records next to the runnable jar to speed
+ * up JVM startup. JDK 25.0.0 to 25.0.3 do not detect that a jar was replaced after recording, and
+ * run the stale cached code. A {@code CACHE.sha256} file therefore lists the hashes of the jars
+ * that each cache was built from, and they must be verified before the cache is passed to a JVM.
  */
 public final class AotCache {
-  private static final Map<Path, Boolean> COMPARED = new ConcurrentHashMap<>();
+  private static final Map<Path, Boolean> VERIFIED = new ConcurrentHashMap<>();
 
   private AotCache() {}
 
-  /** To be called while {@code cache} is recorded from {@code jar} and its libraries. */
-  public static void seal(Path jar, String cache) throws IOException {
-    var folder = jar.toAbsolutePath().resolveSibling("");
+  /**
+   * Writes the checksum file for a cache. Call this while {@code cache} is being recorded from
+   * {@code jar} and its libraries.
+   */
+  public static void writeChecksums(Path jar, String cache) throws IOException {
+    var directory = jar.toAbsolutePath().resolveSibling("");
     var lines = new ArrayList<String>();
-    for (var file : jars(folder, jar.getFileName())) {
-      lines.add(sha256(folder.resolve(file)) + "  " + file);
+    for (var file : jars(directory, jar.getFileName())) {
+      lines.add(sha256(directory.resolve(file)) + "  " + file);
     }
-    Files.write(folder.resolve(cache + ".sha256"), lines);
+    Files.write(directory.resolve(cache + ".sha256"), lines);
   }
 
-  /** Those of other makers have their version in their name, and the runnable jar lists them. */
-  private static List<Path> jars(Path folder, Path jar) throws IOException {
+  /**
+   * Returns the jars to hash. Third-party jars are omitted, because their names contain their
+   * version and are listed in the runnable jar.
+   */
+  private static List<Path> jars(Path directory, Path jar) throws IOException {
     var jars = new ArrayList<>(List.of(jar));
-    try (var ours = Files.newDirectoryStream(folder.resolve("lib"), "quorate-*.jar")) {
-      ours.forEach(each -> jars.add(folder.relativize(each)));
+    try (var quorateJars = Files.newDirectoryStream(directory.resolve("lib"), "quorate-*.jar")) {
+      quorateJars.forEach(file -> jars.add(directory.relativize(file)));
     }
     return jars;
   }
@@ -46,17 +52,20 @@ public final class AotCache {
       var digest = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(file));
       return HexFormat.of().formatHex(digest);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK has it
+      throw new IllegalStateException(e); // every JDK supports SHA-256
     }
   }
 
-  /** Whether it is there and was made of the jars that are there now. */
+  /** Returns whether the cache exists and was built from the current jars. */
   static boolean isUsable(Path cache) {
-    return Files.exists(cache) && COMPARED.computeIfAbsent(cache, AotCache::compare);
+    return Files.exists(cache) && VERIFIED.computeIfAbsent(cache, AotCache::verify);
   }
 
-  /** By a process: a JVM that has just started takes a tenth of a second for these hashes. */
-  private static boolean compare(Path cache) {
+  /**
+   * Verifies the hashes with {@code sha256sum}, because a freshly started JVM would need about 100
+   * ms to compute them.
+   */
+  private static boolean verify(Path cache) {
     try {
       return new ProcessBuilder("sha256sum", "-c", cache.getFileName() + ".sha256")
               .directory(cache.toAbsolutePath().resolveSibling("").toFile())
@@ -66,7 +75,7 @@ public final class AotCache {
               .waitFor()
           == 0;
     } catch (IOException e) {
-      return false; // no such program: nodes start without the cache
+      return false; // sha256sum is missing, so nodes start without the cache
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -17,53 +17,57 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code cluster.json}: the shape of a local cluster and its processes. Others read it too, so its
- * names are stable; what it lacks on top of the nodes' addresses is derived.
+ * The contents of {@code cluster.json}, which describes the topology and processes of a local
+ * cluster. Other tools also read this file, so its field names are stable. Values that the file
+ * omits are derived from the node addresses.
  *
- * @param settings configuration keys, dotted, that were set for all nodes
+ * @param settings the settings that apply to all nodes, by dotted configuration key
  */
 public record ClusterFile(
-    Path folder, int basePort, Map<String, String> settings, List<LocalNode> nodes) {
+    Path directory, int basePort, Map<String, String> settings, List<LocalNode> nodes) {
   public static final String PRIMARY_REPLICA = "primary-replica";
 
-  /** The setting that makes a cluster one with a primary. */
+  /** The setting that selects the replication mode. */
   public static final String MODE = "replication.mode";
 
   /** The setting that {@code up} turns off once the cluster exists. */
   static final String ALLOW_BOOTSTRAP = "membership.allow_bootstrap";
 
-  /** Between the ports of two nodes. */
-  private static final int STRIDE = 10;
+  /** The distance between the base ports of consecutive nodes. */
+  private static final int PORT_STRIDE = 10;
 
   public ClusterFile {
     settings = Map.copyOf(settings);
     nodes = List.copyOf(nodes);
   }
 
-  /** A new cluster: the voters n1 … and after them the learners. */
+  /**
+   * Returns the description of a new cluster. Nodes are named n1, n2 and so on, with the voters
+   * before the learners.
+   */
   public static ClusterFile of(
-      Path folder, int voters, int learners, int basePort, Map<String, String> settings) {
-    var cluster = new ClusterFile(folder, basePort, settings, List.of());
+      Path directory, int voters, int learners, int basePort, Map<String, String> settings) {
+    var cluster = new ClusterFile(directory, basePort, settings, List.of());
     for (var i = 0; i < voters + learners; i++) {
-      cluster = cluster.plus(i < voters ? IntendedRole.VOTER : IntendedRole.LEARNER);
+      cluster = cluster.withAddedNode(i < voters ? IntendedRole.VOTER : IntendedRole.LEARNER);
     }
     return cluster;
   }
 
-  /** With one node more. */
-  public ClusterFile plus(IntendedRole intended) {
+  /** Returns a copy with one additional node in the given role. */
+  public ClusterFile withAddedNode(IntendedRole intended) {
     var all = new ArrayList<>(nodes);
     var name = "n" + (nodes.size() + 1);
-    var port = basePort + STRIDE * nodes.size();
-    all.add(new LocalNode(name, intended, port, folder.resolve(name), 0, 0));
-    return new ClusterFile(folder, basePort, settings, all);
+    var port = basePort + PORT_STRIDE * nodes.size();
+    all.add(new LocalNode(name, intended, port, directory.resolve(name), 0, 0));
+    return new ClusterFile(directory, basePort, settings, all);
   }
 
   public String name() {
     return settings.getOrDefault("cluster", "quorate");
   }
 
-  /** How it replicates. */
+  /** Returns the replication mode, either {@code consensus} or {@code primary-replica}. */
   public String mode() {
     return settings.getOrDefault(MODE, "consensus").equals("consensus")
         ? "consensus"
@@ -86,7 +90,7 @@ public record ClusterFile(
     return nodes.stream().filter(node -> node.intended() == intended).count();
   }
 
-  /** The highest port that any node listens on. */
+  /** Returns the highest port that any node listens on. */
   public int lastPort() {
     return nodes.getLast().ports().getLast();
   }
@@ -101,32 +105,32 @@ public record ClusterFile(
 
   public ClusterFile with(LocalNode changed) {
     return new ClusterFile(
-        folder,
+        directory,
         basePort,
         settings,
         nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList());
   }
 
-  /** The same with its first port there. */
-  public ClusterFile at(int port) {
+  /** Returns a copy whose ports start at the given base port. */
+  public ClusterFile withBasePort(int port) {
     var moved = new ArrayList<LocalNode>();
     for (var node : nodes) {
-      var own = port + STRIDE * moved.size();
-      moved.add(new LocalNode(node.name(), node.intended(), own, node.folder(), 0, 0));
+      var nodePort = port + PORT_STRIDE * moved.size();
+      moved.add(new LocalNode(node.name(), node.intended(), nodePort, node.directory(), 0, 0));
     }
-    return new ClusterFile(folder, port, settings, moved);
+    return new ClusterFile(directory, port, settings, moved);
   }
 
   public ClusterFile withSettings(Map<String, String> added, Collection<String> removed) {
     var all = new LinkedHashMap<>(settings);
     all.keySet().removeAll(removed);
     all.putAll(added);
-    return new ClusterFile(folder, basePort, all, nodes);
+    return new ClusterFile(directory, basePort, all, nodes);
   }
 
-  /** Replaces the file in one step, so that a reader never meets half of it. */
+  /** Writes {@code cluster.json} atomically, so that readers never see a partial file. */
   public void save() throws IOException {
-    DurableFiles.createDirectories(folder);
+    DurableFiles.createDirectories(directory);
     var document =
         Json.fields()
             .add("nodes", nodes.stream().map(LocalNode::toJson).toList())
@@ -134,32 +138,35 @@ public record ClusterFile(
             .add("base_port", basePort)
             .add("settings", settings);
     DurableFiles.replace(
-        path(folder), (Json.text(document) + "\n").getBytes(StandardCharsets.UTF_8));
+        path(directory), (Json.text(document) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Empty when there is no local cluster in the folder. */
-  public static Optional<ClusterFile> load(Path folder) throws IOException {
-    var path = path(folder);
+  /**
+   * Reads {@code cluster.json} from a directory. Returns empty if the directory has no local
+   * cluster.
+   */
+  public static Optional<ClusterFile> load(Path directory) throws IOException {
+    var path = path(directory);
     if (!Files.exists(path)) return Optional.empty();
     try {
       var root = map(Json.parse(Files.readString(path)));
       var nodes = new ArrayList<LocalNode>();
-      for (var node : list(root.get("nodes"))) nodes.add(node(folder, map(node)));
-      if (nodes.isEmpty()) throw new IllegalArgumentException("it lists no nodes");
+      for (var node : list(root.get("nodes"))) nodes.add(node(directory, map(node)));
+      if (nodes.isEmpty()) throw new IllegalArgumentException("the node list is empty");
       var settings = new LinkedHashMap<String, String>();
       map(root.getOrDefault("settings", Map.of()))
           .forEach((key, value) -> settings.put(key, String.valueOf(value)));
-      return Optional.of(new ClusterFile(folder, nodes.getFirst().basePort(), settings, nodes));
+      return Optional.of(new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes));
     } catch (IllegalArgumentException | com.fasterxml.jackson.core.JsonProcessingException e) {
-      throw HarnessException.failed(path + " is not what `quorate up` wrote: " + e.getMessage());
+      throw HarnessException.failed(path + " is not a valid cluster file: " + e.getMessage());
     }
   }
 
-  static Path path(Path folder) {
-    return folder.resolve("cluster.json");
+  static Path path(Path directory) {
+    return directory.resolve("cluster.json");
   }
 
-  private static LocalNode node(Path folder, Map<String, @Nullable Object> fields) {
+  private static LocalNode node(Path directory, Map<String, @Nullable Object> fields) {
     var name = text(fields, "id");
     var grpc = text(fields, "grpc");
     var port = Integer.parseInt(grpc.substring(grpc.lastIndexOf(':') + 1));
@@ -173,21 +180,21 @@ public record ClusterFile(
         name,
         intended,
         port,
-        folder.resolve(name),
+        directory.resolve(name),
         number(fields.get("pid")),
         number(fields.get("started_ms")));
   }
 
   private static String text(Map<String, @Nullable Object> fields, String name) {
     if (fields.get(name) instanceof String text) return text;
-    throw new IllegalArgumentException("a node has no \"" + name + "\"");
+    throw new IllegalArgumentException("a node entry is missing the field \"" + name + "\"");
   }
 
   private static long number(@Nullable Object value) {
     return value instanceof Long number ? number : 0;
   }
 
-  @SuppressWarnings("unchecked") // Json.parse makes no other maps
+  @SuppressWarnings("unchecked") // Json.parse only creates maps with string keys
   private static Map<String, @Nullable Object> map(@Nullable Object value) {
     if (value instanceof Map<?, ?> map) return (Map<String, @Nullable Object>) map;
     throw new IllegalArgumentException("expected an object");

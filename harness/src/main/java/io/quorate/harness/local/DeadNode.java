@@ -6,23 +6,26 @@ import io.quorate.harness.text.ToolName;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A node whose process ended by itself soon after its start. */
+/** A node whose process exited unexpectedly during startup. */
 record DeadNode(LocalNode node) {
-  private static final int LINES = 15;
+  private static final int LOG_TAIL_LINES = 15;
 
-  /** {@code settings}: those that {@code up --set} has changed for all nodes. */
+  /**
+   * Returns an exception that quotes the end of the node's log and lists the settings changed with
+   * {@code up --set}.
+   */
   HarnessException failure(Map<String, String> settings) {
     return HarnessException.failed(
         node.name()
-            + " ended right after its start. The end of "
+            + " exited during startup. Last lines of "
             + node.log()
             + ":\n    "
-            + new LogFile(node.log()).tail(LINES).replace("\n", "\n    ")
+            + new LogFile(node.log()).tail(LOG_TAIL_LINES).replace("\n", "\n    ")
             + (settings.isEmpty()
                 ? ""
-                : "\nIf a setting is the cause, `"
+                : "\nIf a setting caused this, remove it with `"
                     + ToolName.NAME
-                    + " up --unset KEY` takes it back; set are: "
+                    + " up --unset KEY`. Current settings: "
                     + String.join(", ", new TreeMap<>(settings).keySet())));
   }
 }

@@ -16,12 +16,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The processes of a local cluster. Each change is written to {@code cluster.json} before the next
- * is made.
+ * Starts, stops and tracks the node processes of a local cluster. Each change is saved to {@code
+ * cluster.json} before the next one is made.
  */
 public final class LocalCluster {
-  /** States of a node that does not get better by itself. */
-  private static final List<String> USELESS = List.of("removed", "halted");
+  /** The node states that require operator intervention. */
+  private static final List<String> TERMINAL_STATES = List.of("removed", "halted");
 
   private static final Duration GRACE = Duration.ofSeconds(10);
 
@@ -34,40 +34,46 @@ public final class LocalCluster {
   }
 
   /**
-   * A new cluster that does not run yet, in an empty folder.
+   * Writes the configuration of a new cluster to an empty directory without starting it.
    *
-   * @param settings dotted configuration keys, for all nodes
-   * @param environment of the node's processes, as a terminal's: see {@code quorate up}
+   * @param settings the settings for all nodes, by dotted configuration key
+   * @param environment the caller's environment variables, which configure the node processes as
+   *     they do for {@code quorate up}
    */
   public static LocalCluster create(
-      Path folder,
+      Path directory,
       int voters,
       int learners,
       int basePort,
       Map<String, String> settings,
       Map<String, String> environment)
       throws IOException {
-    var file = ClusterFile.of(folder, voters, learners, basePort, settings);
+    var file = ClusterFile.of(directory, voters, learners, basePort, settings);
     var cluster = new LocalCluster(environment, file);
     cluster.writeConfigs();
     return cluster;
   }
 
-  /** The cluster in {@code folder}, if one was started there. */
-  public static Optional<LocalCluster> find(Path folder, Map<String, String> environment)
+  /** Returns the local cluster in a directory, or empty if none was started there. */
+  public static Optional<LocalCluster> find(Path directory, Map<String, String> environment)
       throws IOException {
-    return ClusterFile.load(folder).map(file -> new LocalCluster(environment, file));
+    return ClusterFile.load(directory).map(file -> new LocalCluster(environment, file));
   }
 
-  /** The cluster in {@code folder}; a failure that says how to get one when there is none. */
-  public static LocalCluster open(Path folder, Map<String, String> environment) throws IOException {
-    return find(folder, environment)
+  /**
+   * Returns the local cluster in a directory.
+   *
+   * @throws HarnessException if the directory has no cluster
+   */
+  public static LocalCluster open(Path directory, Map<String, String> environment)
+      throws IOException {
+    return find(directory, environment)
         .orElseThrow(
             () ->
                 HarnessException.failed(
                     "there is no local cluster in "
-                        + folder
-                        + "; `%s up` starts one, --data names another folder"
+                        + directory
+                        + "; start one with `%s up`, or use --data to specify another directory"
                             .formatted(ToolName.NAME)));
   }
 
@@ -75,53 +81,61 @@ public final class LocalCluster {
     return file;
   }
 
-  public Path folder() {
-    return file.folder();
+  public Path directory() {
+    return file.directory();
   }
 
   public List<LocalNode> nodes() {
     return file.nodes();
   }
 
-  /** gRPC addresses of all nodes. */
+  /** Returns the gRPC addresses of all nodes. */
   public List<String> endpoints() {
     return file.endpoints();
   }
 
-  /** The node of that name; a failure that lists the known ones when there is none. */
+  /**
+   * Returns the node with the given name.
+   *
+   * @throws HarnessException if there is no such node; the message lists the valid names
+   */
   public LocalNode node(String name) {
     return file.node(name)
         .orElseThrow(
             () ->
                 HarnessException.failed(
-                    "there is no node '"
+                    "unknown node '"
                         + name
-                        + "'; there are "
+                        + "'; expected one of "
                         + String.join(", ", file.nodes().stream().map(LocalNode::name).toList())));
   }
 
-  /** The node's process; a failure when it does not run. */
+  /**
+   * Returns the process of a node.
+   *
+   * @throws HarnessException if the node is not running
+   */
   public ProcessHandle process(LocalNode node) {
     return NodeProcess.find(node)
         .orElseThrow(
             () ->
                 HarnessException.failed(
                     node.name()
-                        + " is not running; `%s start ".formatted(ToolName.NAME)
+                        + " is not running; start it with `%s start ".formatted(ToolName.NAME)
                         + node.name()
-                        + "` starts it"));
+                        + "`"));
   }
 
-  public List<LocalNode> down() {
+  public List<LocalNode> stoppedNodes() {
     return file.nodes().stream().filter(node -> NodeProcess.find(node).isEmpty()).toList();
   }
 
   /**
-   * Starts what does not run and waits until the cluster takes writes and all nodes are there. When
-   * one of them ends meanwhile, all that were started are stopped.
+   * Starts all stopped nodes and waits until the cluster accepts writes through every node. If a
+   * node exits in the meantime, stops all the nodes that this call started.
    */
   public void up(Duration timeout) throws IOException, InterruptedException {
-    var started = down();
+    var started = stoppedNodes();
     requireDataOrBootstrap();
     requireFreePorts(started);
     start(started);
@@ -145,7 +159,8 @@ public final class LocalCluster {
     if (!hasData() && "false".equals(file.settings().get(ClusterFile.ALLOW_BOOTSTRAP))) {
       throw HarnessException.failed(
           "no node in %s has data, and %s is false; to create a new, empty cluster, run `%s down --wipe --data %s` first"
-              .formatted(file.folder(), ClusterFile.ALLOW_BOOTSTRAP, ToolName.NAME, file.folder()));
+              .formatted(
+                  file.directory(), ClusterFile.ALLOW_BOOTSTRAP, ToolName.NAME, file.directory()));
     }
   }
 
@@ -167,8 +182,8 @@ public final class LocalCluster {
 
   void start(List<LocalNode> nodes) throws IOException {
     for (var node : nodes) {
-      if (Files.notExists(node.config()) // its folder was deleted
-          || NodeConfigFile.isFounderWithoutData(file, node)) {
+      if (Files.notExists(node.config()) // its directory was deleted
+          || NodeConfigFile.wouldBootstrapSecondCluster(file, node)) {
         NodeConfigFile.write(file, node);
       }
       replace(NodeProcess.start(node, environment));
@@ -176,10 +191,10 @@ public final class LocalCluster {
   }
 
   /**
-   * Starts a node that does not run and waits until it accepts connections and has got past what
-   * can end a start: its directory, its log, the members that it finds.
+   * Starts a node if it is not running, and waits until it accepts connections and has passed the
+   * startup checks of its data directory, log and cluster membership.
    *
-   * @return whether it had to be started
+   * @return true if the node was started, or false if it was already running
    */
   public boolean startAndAwait(LocalNode node, Duration timeout)
       throws IOException, InterruptedException {
@@ -187,7 +202,7 @@ public final class LocalCluster {
     if (running.isPresent()) {
       if (NodeProcess.isPaused(running.get())) {
         throw HarnessException.failed(
-            "%s is paused; `%s resume %s` lets it go on"
+            "%s is paused; use `%s resume %s` to resume it"
                 .formatted(node.name(), ToolName.NAME, node.name()));
       }
       return false;
@@ -195,45 +210,52 @@ public final class LocalCluster {
     requireFreePorts(List.of(node));
     start(List.of(node));
     var deadline = System.nanoTime() + timeout.toNanos();
-    while (!isPastItsStart(node)) {
+    while (!hasFinishedStartup(node)) {
       if (NodeProcess.find(node(node.name())).isEmpty())
         throw new DeadNode(node).failure(file.settings());
       if (System.nanoTime() >= deadline) {
         throw new HarnessException(
             HarnessException.Kind.NOT_READY,
-            node.name() + " runs but does not answer yet; see " + node.log());
+            node.name() + " is running but not responding yet; see " + node.log());
       }
       Thread.sleep(50);
     }
-    requireUseful(node);
+    requireServing(node);
     return true;
   }
 
-  /** One that its cluster removed, say, runs and says why it does nothing. */
-  private static void requireUseful(LocalNode node) throws IOException {
+  /**
+   * Fails if the node is running but cannot serve requests, for example because it was removed from
+   * its cluster.
+   */
+  private static void requireServing(LocalNode node) throws IOException {
     var status = NodeHttp.get(node, "/status");
-    if (USELESS.contains(String.valueOf(status.get("state")))) {
+    if (TERMINAL_STATES.contains(String.valueOf(status.get("state")))) {
       throw HarnessException.failed(
-          "%s runs and serves nothing: %s".formatted(node.name(), status.get("reason")));
+          "%s is running but cannot serve requests: %s"
+              .formatted(node.name(), status.get("reason")));
     }
   }
 
-  /** It serves clients, or it waits for others and says so. */
-  private static boolean isPastItsStart(LocalNode node) {
+  /** Returns whether the node is serving clients or reports that it is waiting for other nodes. */
+  private static boolean hasFinishedStartup(LocalNode node) {
     try {
       var status = NodeHttp.get(node, "/status");
-      // A node that has not found its place names no address of its Raft port.
-      return says(status, "raft") || says(status, "reason");
+      // A node reports its Raft address only after it has joined a group.
+      return hasField(status, "raft") || hasField(status, "reason");
     } catch (IOException e) {
       return false;
     }
   }
 
-  private static boolean says(Map<?, ?> status, String field) {
+  private static boolean hasField(Map<?, ?> status, String field) {
     return status.get(field) instanceof String text && !text.isEmpty();
   }
 
-  /** Asked before anything is started, so that a taken port leaves nothing behind. */
+  /**
+   * Fails if any port of the given nodes is in use. Call this before starting any node, so that a
+   * port conflict leaves no files or processes behind.
+   */
   public void requireFreePorts(List<LocalNode> nodes) {
     nodes.forEach(LocalCluster::requireFreePorts);
   }
@@ -243,7 +265,7 @@ public final class LocalCluster {
       if (!Ports.isFree(port)) {
         var owner = Connections.listener(port).map(LocalCluster::describeOwner).orElse("");
         throw HarnessException.failed(
-            "port %d, which %s needs, is in use%s; --base-port chooses other ports"
+            "port %d for %s is in use%s; choose other ports with --base-port"
                 .formatted(port, node.name(), owner));
       }
     }
@@ -251,45 +273,46 @@ public final class LocalCluster {
 
   private static String describeOwner(ProcessHandle process) {
     var program = process.info().command().map(path -> " (" + path + ")").orElse("");
-    return ", held by process " + process.pid() + program;
+    return " by process " + process.pid() + program;
   }
 
   /**
-   * Ends these nodes: asked first, all at once, and killed when the grace is over. Answers how each
-   * ended.
+   * Sends SIGTERM to all the given nodes, then SIGKILL to those still running after the grace
+   * period. Returns a description of how each node stopped, by node name.
    */
-  public Map<String, String> stop(List<LocalNode> named, Duration grace)
+  public Map<String, String> stop(List<LocalNode> requested, Duration grace)
       throws IOException, InterruptedException {
-    // As they are now: who started them may know them from before, without their processes.
-    var nodes = named.stream().map(node -> node(node.name())).toList();
+    // Look the nodes up again, because the caller's copies may predate their start and lack the
+    // PIDs.
+    var nodes = requested.stream().map(node -> node(node.name())).toList();
     var running = new LinkedHashMap<LocalNode, ProcessHandle>();
     for (var node : nodes) NodeProcess.find(node).ifPresent(process -> running.put(node, process));
     for (var process : running.values()) {
       process.destroy();
       try {
-        NodeProcess.signal("CONT", process); // a paused one would not see it
+        NodeProcess.signal("CONT", process); // a paused process cannot handle SIGTERM
       } catch (HarnessException e) {
-        if (NodeProcess.exists(process)) throw e; // else it was quicker
+        if (NodeProcess.exists(process)) throw e; // otherwise it has already exited
       }
     }
-    var ends = new LinkedHashMap<String, String>();
+    var outcomes = new LinkedHashMap<String, String>();
     var deadline = System.nanoTime() + grace.toNanos();
     for (var node : nodes) {
       var process = running.get(node);
       if (process == null) {
-        ends.put(node.name(), "was not running");
-      } else if (ended(process, deadline - System.nanoTime())) {
-        ends.put(node.name(), "stopped");
+        outcomes.put(node.name(), "was not running");
+      } else if (awaitExit(process, deadline - System.nanoTime())) {
+        outcomes.put(node.name(), "stopped");
       } else {
         kill(process);
-        ends.put(node.name(), "killed after " + grace.toSeconds() + " s");
+        outcomes.put(node.name(), "killed after " + grace.toSeconds() + " s");
       }
       replace(node.stopped());
     }
-    return ends;
+    return outcomes;
   }
 
-  /** Ends the node at once (SIGKILL). */
+  /** Kills the node with SIGKILL and waits for its process to exit. */
   public void kill(LocalNode node, ProcessHandle process) throws IOException, InterruptedException {
     kill(process);
     replace(node.stopped());
@@ -297,19 +320,19 @@ public final class LocalCluster {
 
   private static void kill(ProcessHandle process) throws InterruptedException {
     process.destroyForcibly();
-    if (!ended(process, TimeUnit.SECONDS.toNanos(10))) {
+    if (!awaitExit(process, TimeUnit.SECONDS.toNanos(10))) {
       throw HarnessException.failed(
-          "process " + process.pid() + " did not end by SIGKILL within 10 s");
+          "process " + process.pid() + " did not exit within 10 s after SIGKILL");
     }
   }
 
   /*
-   * Polled: onExit() of a process that is not our child polls as well, but more slowly, and would wait for ever for one that
-   * nobody has collected yet.
+   * Polls instead of using onExit(). For a process that is not a child of this JVM, onExit() also
+   * polls, but more slowly, and it would wait indefinitely for a zombie that has not been reaped.
    */
-  private static boolean ended(ProcessHandle process, long withinNanos)
+  private static boolean awaitExit(ProcessHandle process, long timeoutNanos)
       throws InterruptedException {
-    var deadline = System.nanoTime() + withinNanos;
+    var deadline = System.nanoTime() + timeoutNanos;
     while (NodeProcess.exists(process)) {
       if (System.nanoTime() >= deadline) return false;
       Thread.sleep(5);
@@ -317,14 +340,17 @@ public final class LocalCluster {
     return true;
   }
 
-  /** Deletes what {@code up} has made, and the folder itself if nothing else is in it. */
+  /**
+   * Deletes the files that {@code up} created, and the cluster directory itself if it is then
+   * empty.
+   */
   public void wipe() throws IOException {
-    for (var node : file.nodes()) DurableFiles.deleteTree(node.folder());
-    Files.deleteIfExists(ClusterFile.path(file.folder()));
-    try (var rest = Files.list(file.folder())) {
+    for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());
+    Files.deleteIfExists(ClusterFile.path(file.directory()));
+    try (var rest = Files.list(file.directory())) {
       if (rest.findAny().isPresent()) return;
     }
-    Files.delete(file.folder());
+    Files.delete(file.directory());
   }
 
   private void replace(LocalNode node) throws IOException {

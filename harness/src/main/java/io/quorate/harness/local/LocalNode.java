@@ -6,24 +6,24 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * One node of a local cluster: where it listens and what belongs to it. Its three ports follow
- * {@code basePort}.
+ * Describes the addresses, files and process of one node in a local cluster. The node uses three
+ * consecutive ports starting at {@code basePort}.
  *
- * @param name {@code n1}, {@code n2}, …
- * @param intended what it is to be; voters begin the cluster, the others join it
- * @param folder holds its configuration, data and log
- * @param pid of its process when it was last started; 0 = it was stopped
- * @param startedMs when that process started, wall clock; tells a reused id apart where there is no
- *     /proc
+ * @param name the node name, such as {@code n1}
+ * @param intended the intended role; voters bootstrap the cluster, and other nodes join it
+ * @param directory the directory that holds the node's configuration, data and log
+ * @param pid the ID of the most recently started process, or 0 if the node was stopped
+ * @param startedMs the wall-clock start time of that process, used to detect PID reuse on systems
+ *     without {@code /proc}
  */
 public record LocalNode(
-    String name, IntendedRole intended, int basePort, Path folder, long pid, long startedMs) {
+    String name, IntendedRole intended, int basePort, Path directory, long pid, long startedMs) {
   static final String HOST = "127.0.0.1";
 
-  /** gRPC, Raft, HTTP. */
+  /** The number of ports per node: gRPC, Raft and HTTP. */
   private static final int PORTS = 3;
 
-  /** Whether it has no vote once it has joined. */
+  /** Returns whether the node joins as a non-voting member. */
   public boolean learner() {
     return intended == IntendedRole.LEARNER;
   }
@@ -45,25 +45,25 @@ public record LocalNode(
   }
 
   public Path config() {
-    return folder.resolve("quorate.yaml");
+    return directory.resolve("quorate.yaml");
   }
 
   public Path data() {
-    return folder.resolve("data");
+    return directory.resolve("data");
   }
 
-  /** Whether it has been in a cluster. */
+  /** Returns whether the node's data directory contains data from a cluster. */
   boolean hasData() {
     var groups = data().resolve("groups").toFile().list();
     return groups != null && groups.length > 0;
   }
 
   public Path log() {
-    return folder.resolve("node.log");
+    return directory.resolve("node.log");
   }
 
   public LocalNode running(long newPid, long newStartedMs) {
-    return new LocalNode(name, intended, basePort, folder, newPid, newStartedMs);
+    return new LocalNode(name, intended, basePort, directory, newPid, newStartedMs);
   }
 
   public LocalNode stopped() {

@@ -8,25 +8,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Asks a local node over HTTP. To start a client of the cluster for it would cost about a third of
- * the processor time that a node's start does.
+ * Queries a local node over HTTP. Starting a full cluster client instead would cost about a third
+ * as much CPU time as starting a node.
  */
 final class NodeHttp {
-  /** Above the second that a node itself waits for others. */
-  private static final int ANSWER_MS = 2_000;
+  /**
+   * The connect and read timeout. It exceeds the one second for which a node waits for its peers.
+   */
+  private static final int TIMEOUT_MS = 2_000;
 
   private NodeHttp() {}
 
   /**
-   * The fields of its answer, whatever the status is.
+   * Sends a GET request and returns the fields of the JSON response, regardless of the HTTP status.
    *
-   * @throws IOException it does not answer, or not with an object
+   * @throws IOException if the node does not respond or the response is not a JSON object
    */
   static Map<?, ?> get(LocalNode node, String path) throws IOException {
     var connection =
         (HttpURLConnection) URI.create("http://" + node.http() + path).toURL().openConnection();
-    connection.setConnectTimeout(ANSWER_MS);
-    connection.setReadTimeout(ANSWER_MS);
+    connection.setConnectTimeout(TIMEOUT_MS);
+    connection.setReadTimeout(TIMEOUT_MS);
     try (var body =
         connection.getResponseCode() < HttpURLConnection.HTTP_BAD_REQUEST
             ? connection.getInputStream()
@@ -37,6 +39,6 @@ final class NodeHttp {
         return fields;
       }
     }
-    throw new IOException(node.name() + " answered " + path + " with no object");
+    throw new IOException(node.name() + " did not return a JSON object for " + path);
   }
 }

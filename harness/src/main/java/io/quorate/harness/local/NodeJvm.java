@@ -9,40 +9,47 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** How the JVM of a local node is started: small, since several share one machine. */
+/**
+ * Builds the JVM command line and environment of a local node, tuned for a small footprint because
+ * several nodes share one machine.
+ */
 public final class NodeJvm {
-  /** When set, replaces {@link #TUNING}. */
-  static final String OVERRIDE = "QUORATE_JVM_OPTS";
+  /** The environment variable that, if set, replaces the {@link #TUNING} options. */
+  static final String OVERRIDE_VARIABLE = "QUORATE_JVM_OPTS";
 
   /**
-   * What the user has not set. glibc otherwise keeps an arena of up to 64 MiB per thread that ever
-   * called malloc, and RocksDB has many; and it gives the batches of writes, a megabyte or two
-   * each, back to the kernel, which clears their pages for the next one. It asks for huge pages in
-   * large steps, since each first touch of a small one interrupts a start. And RocksDB would start
-   * three processes to learn whether it runs on musl, which needs a file that is not there.
+   * Default environment variables for a node, applied unless the user has set them.
+   *
+   * <p>Without them, glibc keeps an arena of up to 64 MiB for every thread that has called malloc,
+   * and RocksDB has many threads. It also returns write batches of one or two megabytes to the
+   * kernel, which must zero the pages again for the next batch. The defaults make glibc request
+   * huge pages in large increments, because page faults on small pages slow down startup. They also
+   * keep RocksDB from spawning three processes to detect musl when the musl loader is absent.
    */
   public static final Map<String, String> ENVIRONMENT = environment();
 
-  /** Not the command line's: what that needs to parse its verbs would be loaded in vain. */
+  /**
+   * The server's main class. Using the CLI's main class would needlessly load the command-line
+   * parser.
+   */
   private static final String MAIN = Main.class.getName();
 
-  private static final List<String> NEEDED =
+  private static final List<String> REQUIRED_OPTIONS =
       List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
 
-  // Only the first compiler: the second one's work is worth its price after minutes, and until then
-  // takes the processors from elections and writes where several nodes share two cores.
-  // Half of the heap for what dies young, and room there for the seconds that entries of the log
-  // are cached: what grows old is collected in pauses as long as an election time-out.
-  // No collection of the whole heap because compiled code has grown by some percent, as it does
-  // soon after a load begins: only when its cache is nearly full.
-  // Huge pages: a JVM of 4 KiB pages takes far longer to die, and its peers notice its death only
-  // then.
-  // Stack traces stay in hot code: the log of a failure is what the reader has.
-  // For a quick start: no code is made for calls by reflection, which happen once each; no
-  // profiles are looked for in the AOT cache, which has none; the cache lies where it was recorded
-  // for, or each of its pointers would be changed; the compiler takes what is called most first and
-  // the rest later while many methods wait for it; and no list is made of all the world's locales,
-  // of which a node needs none.
+  // C1 only: C2 pays off only after minutes, and until then it takes CPU time from elections and
+  // writes when several nodes share two cores.
+  // Young generation: half of the heap, with enough survivor space for log entries, which are
+  // cached for a few seconds. Old-generation pauses can be as long as an election timeout.
+  // Code cache: trigger a full GC only when the cache is nearly full, not whenever compiled code
+  // grows by a few percent, as it does soon after load begins.
+  // Huge pages: a JVM with 4 KiB pages takes much longer to exit, and its peers detect the failure
+  // only after it has exited.
+  // Stack traces: keep them in hot code, because the log is all there is to diagnose a failure.
+  // Fast startup: generate no code for reflective calls, which each run only once; do not look for
+  // profiles in the AOT cache, which has none; map the cache at its recorded address to avoid
+  // relocating its pointers; compile the hottest methods first while the compile queue is long;
+  // and do not enumerate locales, which a node does not need.
   private static final List<String> TUNING =
       List.of(
           "-Xms64m",
@@ -58,11 +65,11 @@ public final class NodeJvm {
           "-XX:SweeperThreshold=100",
           "-Xss512k",
           "-XX:+UseTransparentHugePages",
-          "-XX:+UseCompactObjectHeaders", // as deployed: a cache fits one kind of headers only
+          "-XX:+UseCompactObjectHeaders", // as in production; the AOT cache must match
           "-XX:-OmitStackTraceInFastThrow",
           "-Djdk.reflect.useNativeAccessorOnly=true",
           "-Djava.locale.providers=SPI",
-          "-XX:+IgnoreUnrecognizedVMOptions", // a JDK of tomorrow may not know all of them
+          "-XX:+IgnoreUnrecognizedVMOptions", // a future JDK may drop some of these
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTReplayTraining",
           "-XX:ArchiveRelocationMode=0",
@@ -82,39 +89,51 @@ public final class NodeJvm {
     return Map.copyOf(environment);
   }
 
-  /** Also where it lies beside glibc: then RocksDB must look closer. */
+  /**
+   * Returns whether musl is installed, even alongside glibc, in which case RocksDB must run its own
+   * detection.
+   */
   private static boolean hasMusl() {
-    var linkers = Path.of("/lib").toFile().list((folder, name) -> name.startsWith("ld-musl-"));
+    var linkers = Path.of("/lib").toFile().list((directory, name) -> name.startsWith("ld-musl-"));
     return linkers != null && linkers.length > 0;
   }
 
-  /** The options of a node's JVM: what it cannot do without, and tuning for three on a machine. */
+  /**
+   * Returns the JVM options of a node: the required options, plus tuning for three nodes on one
+   * machine.
+   */
   public static List<String> options() {
-    return Stream.concat(NEEDED.stream(), TUNING.stream()).toList();
+    return Stream.concat(REQUIRED_OPTIONS.stream(), TUNING.stream()).toList();
   }
 
-  /** The command up to the main class of a node, ready for its arguments. */
+  /**
+   * Returns the command that starts a node, up to and including the main class. The caller appends
+   * the arguments.
+   */
   static List<String> command(Map<String, String> environment) {
     var classPath = classPath();
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(NEEDED);
-    var override = environment.getOrDefault(OVERRIDE, "");
+    command.addAll(REQUIRED_OPTIONS);
+    var override = environment.getOrDefault(OVERRIDE_VARIABLE, "");
     command.addAll(override.isBlank() ? TUNING : List.of(override.strip().split("\\s+")));
     if (isJar(classPath)) command.addAll(aotCache(Path.of(classPath)));
-    else command.add("-Dlogback.configurationFile=" + logging());
+    else command.add("-Dlogback.configurationFile=" + loggingConfig());
     command.addAll(List.of("-cp", classPath, MAIN));
     return command;
   }
 
-  // The runnable jar normally; a real class path in an IDE or a test.
+  // Normally the runnable jar, but a full class path when run from an IDE or a test.
   private static String classPath() {
-    var ours = System.getProperty("java.class.path");
-    return isJar(ours) ? Path.of(ours).toAbsolutePath().toString() : ours;
+    var current = System.getProperty("java.class.path");
+    return isJar(current) ? Path.of(current).toAbsolutePath().toString() : current;
   }
 
-  /** The server's own: a class path of tests has another way of logging on it. */
-  private static String logging() {
+  /**
+   * Returns the location of the server's Logback configuration, because a test class path contains
+   * a different one.
+   */
+  private static String loggingConfig() {
     var home = Main.class.getProtectionDomain().getCodeSource().getLocation().toString();
     return home.endsWith(".jar") ? "jar:" + home + "!/logback.xml" : home + "logback.xml";
   }
@@ -124,9 +143,9 @@ public final class NodeJvm {
   }
 
   /**
-   * The cache that the build has recorded beside the jar, if it was made of this jar. The JVM
-   * checks that it fits this Java and these options, and goes on without it otherwise, which costs
-   * seconds and nothing else.
+   * Returns the JVM options that enable the AOT cache next to the jar, or an empty list if the
+   * cache is missing or was built from other jars. The JVM ignores a cache that does not match its
+   * version and options, which only delays startup by a few seconds.
    */
   public static List<String> aotCache(Path jar) {
     var cache = jar.resolveSibling("quorate.aot");

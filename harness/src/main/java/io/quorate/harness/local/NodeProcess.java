@@ -12,23 +12,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The operating system's side of a local node: starting its process, finding it again, sending it
- * signals.
- */
+/** Starts, finds and signals the operating system processes of local nodes. */
 public final class NodeProcess {
-  /** Start times are only exact to a clock tick, and move with the wall clock. */
-  private static final long SAME_START_MS = 2_000;
+  /**
+   * The tolerance for comparing process start times, which are accurate only to a clock tick and
+   * shift when the wall clock is adjusted.
+   */
+  private static final long START_TIME_TOLERANCE_MS = 2_000;
 
-  /** Read by the command line, not by nodes. */
-  private static final List<String> OWN_VARIABLES = List.of("QUORATE_ENDPOINTS", NodeJvm.OVERRIDE);
+  /** The environment variables that configure the CLI and must not be passed to nodes. */
+  private static final List<String> CLI_VARIABLES =
+      List.of("QUORATE_ENDPOINTS", NodeJvm.OVERRIDE_VARIABLE);
 
-  /** Position of the number of threads in /proc/PID/stat, counted from the state. */
-  private static final int THREADS = 17;
+  /** The index of the thread count in {@code /proc/PID/stat}, relative to the state field. */
+  private static final int THREAD_COUNT_FIELD = 17;
 
   private NodeProcess() {}
 
-  /** Starts the node in a session of its own, so that Ctrl-C on our terminal does not reach it. */
+  /**
+   * Starts the node in its own session, so that it does not receive Ctrl-C from the caller's
+   * terminal.
+   */
   static LocalNode start(LocalNode node, Map<String, String> environment) throws IOException {
     var command = new ArrayList<>(detached());
     command.addAll(NodeJvm.command(environment));
@@ -36,8 +40,9 @@ public final class NodeProcess {
     var settings = new HashMap<>(environment);
     settings
         .keySet()
-        .removeIf(name -> !name.startsWith("QUORATE_") || OWN_VARIABLES.contains(name));
-    var process = builder(command, settings, node.log()).directory(node.folder().toFile()).start();
+        .removeIf(name -> !name.startsWith("QUORATE_") || CLI_VARIABLES.contains(name));
+    var process =
+        builder(command, settings, node.log()).directory(node.directory().toFile()).start();
     var startedMs = startMs(process.toHandle());
     return node.running(process.pid(), startedMs);
   }
@@ -61,65 +66,77 @@ public final class NodeProcess {
     return builder;
   }
 
-  /** What a command is prefixed with so that Ctrl-C on our terminal does not reach it. */
+  /**
+   * Returns a command prefix that detaches a process, so that it does not receive Ctrl-C from the
+   * caller's terminal.
+   */
   public static List<String> detached() {
-    for (var folder : List.of("/usr/bin", "/bin")) {
-      var setsid = Path.of(folder, "setsid");
+    for (var directory : List.of("/usr/bin", "/bin")) {
+      var setsid = Path.of(directory, "setsid");
       if (Files.isExecutable(setsid)) return List.of(setsid.toString());
     }
-    // As nohup does: the signals stay ignored across exec, and the JVM respects that.
+    // As with nohup, ignored signals stay ignored across exec, and the JVM respects this.
     return List.of("/bin/sh", "-c", "trap '' HUP INT; exec \"$@\"", "sh");
   }
 
-  /** The node's process, if it runs; never another one that was given the same id. */
+  /**
+   * Returns the node's process, or empty if the node is not running. Never returns an unrelated
+   * process that has reused the PID.
+   */
   public static Optional<ProcessHandle> find(LocalNode node) {
     if (node.pid() == 0) return Optional.empty();
     return ProcessHandle.of(node.pid())
         .filter(ProcessHandle::isAlive)
-        .filter(process -> isOf(node, process));
+        .filter(process -> belongsTo(node, process));
   }
 
   /**
-   * The same process when it started at the same time. Its command line alone would not do: while
-   * setsid turns into the JVM it is empty, or read in part.
+   * Returns whether the process belongs to the node, judging by its start time or command line. The
+   * command line alone is not enough, because it can be empty or truncated while setsid executes
+   * the JVM.
    */
-  private static boolean isOf(LocalNode node, ProcessHandle process) {
+  private static boolean belongsTo(LocalNode node, ProcessHandle process) {
     if (isZombie(process.pid())) return false;
-    return (node.startedMs() != 0 && Math.abs(startMs(process) - node.startedMs()) < SAME_START_MS)
+    return (node.startedMs() != 0
+            && Math.abs(startMs(process) - node.startedMs()) < START_TIME_TOLERANCE_MS)
         || commandLine(process.pid()).contains(node.config().toString());
   }
 
   /**
-   * Whether the process still has a life: one that ended and is not yet collected by its parent has
-   * none.
+   * Returns whether the process is still running. A zombie that its parent has not yet reaped does
+   * not count.
    */
   static boolean exists(ProcessHandle process) {
     return process.isAlive() && !isZombie(process.pid());
   }
 
-  /** Stopped by SIGSTOP, as {@code quorate pause} does. */
+  /** Returns whether the process is suspended by SIGSTOP, as after {@code quorate pause}. */
   static boolean isPaused(ProcessHandle process) {
     return stat(process.pid()).getFirst().equals("T");
   }
 
   private static boolean isZombie(long pid) {
     var stat = stat(pid);
-    // Its first thread may be one before the others have ended, which still hold its ports.
-    return stat.getFirst().equals("Z") && Integer.parseInt(stat.get(THREADS)) <= 1;
+    // The main thread can become a zombie while other threads are still running and holding the
+    // ports.
+    return stat.getFirst().equals("Z") && Integer.parseInt(stat.get(THREAD_COUNT_FIELD)) <= 1;
   }
 
-  /** What /proc says of a process, from its state on; an empty state where there is no /proc. */
+  /**
+   * Returns the fields of {@code /proc/PID/stat}, starting with the state. Returns a single empty
+   * string if the file cannot be read.
+   */
   private static List<String> stat(long pid) {
     try {
       var stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
-      // PID (NAME) STATE …, where the name may contain anything.
+      // The format is "PID (NAME) STATE ...", and NAME may contain any character.
       return List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     } catch (IOException e) {
       return List.of("");
     }
   }
 
-  /** Empty where there is no /proc. */
+  /** Returns the command line of a process, or an empty list if {@code /proc} is unavailable. */
   private static List<String> commandLine(long pid) {
     try {
       var bytes = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
@@ -127,7 +144,7 @@ public final class NodeProcess {
           ? List.of()
           : List.of(new String(bytes, StandardCharsets.UTF_8).split("\0"));
     } catch (IOException e) {
-      return List.of(); // it has just ended, or is somebody else's
+      return List.of(); // it has exited or belongs to another user
     }
   }
 
@@ -135,7 +152,10 @@ public final class NodeProcess {
     return process.info().startInstant().map(java.time.Instant::toEpochMilli).orElse(0L);
   }
 
-  /** Sends SIGSTOP, SIGCONT and the like; Java itself knows only how to end a process. */
+  /**
+   * Sends a signal such as STOP or CONT with the {@code kill} command, because Java can only
+   * terminate processes.
+   */
   public static void signal(String name, ProcessHandle process) {
     Shell.run("kill", "-" + name, Long.toString(process.pid()));
   }

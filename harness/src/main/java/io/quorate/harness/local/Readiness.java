@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Waits until a write could be committed through each node of a local cluster. */
+/** Waits until every node of a local cluster reports that it can accept writes. */
 final class Readiness {
-  private static final long PAUSE_MS = 50;
+  private static final long POLL_INTERVAL_MS = 50;
 
   private final LocalCluster cluster;
   private final Duration timeout;
-  private String lastSeen = "no node answers yet";
+  private String lastProblem = "no node has responded yet";
 
   Readiness(LocalCluster cluster, Duration timeout) {
     this.cluster = cluster;
@@ -20,36 +20,37 @@ final class Readiness {
   }
 
   /**
-   * Answers the node that has ended meanwhile, if one has; then there is no point in waiting on.
+   * Waits until all nodes accept writes and returns empty. If a node exits in the meantime, stops
+   * waiting and returns that node.
    */
   Optional<DeadNode> await() throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
     for (var node : cluster.file().nodes()) {
-      while (!takesWrites(node)) {
-        var dead = cluster.down().stream().findFirst();
+      while (!acceptsWrites(node)) {
+        var dead = cluster.stoppedNodes().stream().findFirst();
         if (dead.isPresent()) return dead.map(DeadNode::new);
-        if (System.nanoTime() >= deadline) throw late();
-        Thread.sleep(PAUSE_MS);
+        if (System.nanoTime() >= deadline) throw timeoutFailure();
+        Thread.sleep(POLL_INTERVAL_MS);
       }
     }
-    return cluster.down().stream().findFirst().map(DeadNode::new);
+    return cluster.stoppedNodes().stream().findFirst().map(DeadNode::new);
   }
 
-  private boolean takesWrites(LocalNode node) {
+  private boolean acceptsWrites(LocalNode node) {
     try {
-      var answer = NodeHttp.get(node, "/writable");
-      if (Boolean.TRUE.equals(answer.get("writable"))) return true;
-      lastSeen = node.name() + " takes no writes: " + answer.get("reason");
+      var response = NodeHttp.get(node, "/writable");
+      if (Boolean.TRUE.equals(response.get("writable"))) return true;
+      lastProblem = node.name() + " does not accept writes: " + response.get("reason");
     } catch (IOException e) {
-      lastSeen = node.name() + " does not answer yet";
+      lastProblem = node.name() + " is not responding yet";
     }
     return false;
   }
 
-  private HarnessException late() {
+  private HarnessException timeoutFailure() {
     return new HarnessException(
         HarnessException.Kind.NOT_READY,
-        "the cluster is not complete after %s: %s. Its processes go on; their logs are in %s"
-            .formatted(DurationFormat.of(timeout), lastSeen, cluster.file().folder()));
+        "the cluster is not ready after %s: %s. The nodes are still running; see their logs in %s"
+            .formatted(DurationFormat.of(timeout), lastProblem, cluster.file().directory()));
   }
 }

@@ -17,46 +17,48 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a JVM does while the build records its AOT cache (JEP 483, 515): three nodes in one process
- * and the everyday calls. What is not done here starts as slowly as without a cache, and works as
- * well.
+ * The training workload that the build runs to record the AOT cache (JEP 483 and 515). It starts
+ * three nodes in one process and issues common requests. Code that it does not exercise still
+ * works, but starts as slowly as without a cache.
  *
- * <p>Nothing of the command line's parser is touched: its class files are of a version that the
- * cache cannot hold, and JDK 25.0.3 crashes while it archives a lambda with such a type.
+ * <p>The workload must not use the command-line parser. The cache does not support the parser's
+ * class file version, and JDK 25.0.3 crashes when it archives a lambda that refers to such a type.
  */
 public final class TrainingRun {
   private static final int NODES = 3;
   private static final int OPERATIONS = 300;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private TrainingRun() {}
 
-  @SuppressWarnings("CatchAndPrintStackTrace") // the build shows it
+  @SuppressWarnings("CatchAndPrintStackTrace") // printed in the build output
   public static void main(String[] args) throws Exception {
-    RocksLibrary.extractNextToJar(); // which nodes then need not do, each for itself
-    // Its name is given by whoever records with a node's options; others are not used.
-    if (args.length > 0) AotCache.seal(Path.of(System.getProperty("java.class.path")), args[0]);
-    var folder = Files.createTempDirectory("quorate-training");
+    RocksLibrary.extractNextToJar(); // so that each node need not unpack it
+    // The cache name is passed only when recording with a node's JVM options; other caches are
+    // unused.
+    if (args.length > 0)
+      AotCache.writeChecksums(Path.of(System.getProperty("java.class.path")), args[0]);
+    var directory = Files.createTempDirectory("quorate-training");
     var status = 1;
     try {
-      run(folder);
+      run(directory);
       status = 0;
     } catch (Exception e) {
       e.printStackTrace();
     }
     try {
-      DurableFiles.deleteTree(folder);
+      DurableFiles.deleteTree(directory);
     } catch (IOException nodesStillWriteThere) {
       nodesStillWriteThere.printStackTrace();
     }
-    System.exit(status); // also ends what libraries have left running, and nodes after a failure
+    System.exit(status); // also stops library threads and any nodes left by a failure
   }
 
-  private static void run(Path folder) throws Exception {
+  private static void run(Path directory) throws Exception {
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
-    var cluster = ClusterFile.of(folder, NODES, 0, Ports.blocks(NODES), settings);
+    var cluster = ClusterFile.of(directory, NODES, 0, Ports.blocks(NODES), settings);
     run(cluster, OPERATIONS, true);
-    run(cluster, 1, false); // on what it left: nodes are more often started again than made
+    run(cluster, 1, false); // restart on the existing data, the more common case
   }
 
   private static void run(ClusterFile cluster, int operations, boolean promotes) throws Exception {
@@ -67,11 +69,11 @@ public final class TrainingRun {
           new Node(io.quorate.server.config.NodeConfig.load(local.config(), Map.of(), Map.of())));
     }
     var starts = nodes.stream().map(TrainingRun::start).toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.allOf(starts).orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+    CompletableFuture.allOf(starts).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     for (var local : cluster.nodes()) {
       awaitWritable(local);
     }
-    use(cluster.endpoints(), operations, promotes);
+    runWorkload(cluster.endpoints(), operations, promotes);
     nodes.forEach(Node::close);
   }
 
@@ -89,12 +91,12 @@ public final class TrainingRun {
         task -> Thread.ofPlatform().daemon().start(task));
   }
 
-  /** As {@code quorate up} asks. */
+  /** Waits until the node accepts writes, using the same request as {@code quorate up}. */
   private static void awaitWritable(LocalNode node) throws InterruptedException {
-    var deadline = System.nanoTime() + PATIENCE.toNanos();
+    var deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!Boolean.TRUE.equals(writable(node))) {
       if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("no leader within " + PATIENCE);
+        throw new IllegalStateException("no leader within " + TIMEOUT);
       }
       Thread.sleep(50);
     }
@@ -108,7 +110,7 @@ public final class TrainingRun {
     }
   }
 
-  private static void use(List<String> endpoints, int operations, boolean promotes) {
+  private static void runWorkload(List<String> endpoints, int operations, boolean promotes) {
     try (var client =
         QuorateClient.builder().endpoints(endpoints).timeout(Duration.ofSeconds(5)).build()) {
       var kv = client.kv();
@@ -122,8 +124,8 @@ public final class TrainingRun {
         }
       }
       calls.forEach(CompletableFuture::join);
-      if (promotes) { // nobody can wait for class files while there is no primary
-        var replication = client.replication().withTimeout(PATIENCE);
+      if (promotes) { // avoids class loading during a real failover
+        var replication = client.replication().withTimeout(TIMEOUT);
         replication.setAutoFailover(false);
         replication.promote("", false);
         kv.put("key", "value");

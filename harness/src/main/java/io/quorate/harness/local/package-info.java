@@ -1,11 +1,12 @@
 /**
- * A local cluster of real background processes: {@code up}, {@code down}, {@code kill}, {@code
- * pause}, {@code resume}, {@code start}.
+ * Manages a local cluster of background processes for the {@code up}, {@code down}, {@code kill},
+ * {@code pause}, {@code resume} and {@code start} commands.
  *
- * <p>All that is known about it stands in one folder: {@code cluster.json} (shape and process ids,
- * a stable format) and one folder per node with its configuration, data and log. No daemon keeps it
- * together; each verb reads the file, looks at the processes and acts. A process id is trusted only
- * when the process' command line names the node's own configuration file, since ids are reused.
+ * <p>All state is kept in one directory: {@code cluster.json}, which holds the topology and PIDs in
+ * a stable format, and a subdirectory per node with its configuration, data and log. There is no
+ * supervising daemon; each command reads the file, inspects the processes and acts. Because PIDs
+ * are reused, a PID is trusted only if the process has the recorded start time or its command line
+ * names the node's configuration file.
  */
 @NullMarked
 package io.quorate.harness.local;

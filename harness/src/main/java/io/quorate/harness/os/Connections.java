@@ -12,12 +12,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The TCP connections of processes of this machine, as Linux shows them: {@code /proc/net/tcp}
- * names each socket's two ports and its inode, and a link in {@code /proc/PID/fd} names the inode
- * again.
+ * Finds the TCP connections of local processes on Linux. {@code /proc/net/tcp} lists the ports and
+ * inode of each socket, and the links in {@code /proc/PID/fd} map inodes to processes.
  */
 public final class Connections {
-  /** One end of a connection over loopback. */
+  /** One endpoint of a loopback connection, identified by its local and remote ports. */
   public record End(int local, int remote) {
     public End other() {
       return new End(/* local= */ remote, /* remote= */ local);
@@ -27,16 +26,17 @@ public final class Connections {
   private Connections() {}
 
   /**
-   * The ends, at {@code one}, of what connects it with any of {@code others}. Both ends must be
-   * theirs: equal ports elsewhere do not deceive it.
+   * Returns the first process's endpoints of its connections to any of the other processes. Both
+   * endpoints must belong to these processes, so unrelated sockets with the same ports are not
+   * matched.
    */
-  public static Set<End> between(long one, List<Long> others) throws IOException {
+  public static Set<End> between(long pid, List<Long> peerPids) throws IOException {
     var table = table();
-    var theirs = new HashSet<End>();
-    for (var other : others) theirs.addAll(of(other, table));
+    var peerEnds = new HashSet<End>();
+    for (var other : peerPids) peerEnds.addAll(of(other, table));
     var found = new HashSet<End>();
-    for (var end : of(one, table)) {
-      if (theirs.contains(end.other())) found.add(end);
+    for (var end : of(pid, table)) {
+      if (peerEnds.contains(end.other())) found.add(end);
     }
     return found;
   }
@@ -77,7 +77,7 @@ public final class Connections {
   private static String target(Path link) {
     try {
       return Files.readSymbolicLink(link).toString();
-    } catch (IOException closed) {
+    } catch (IOException e) {
       return "";
     }
   }
@@ -100,7 +100,7 @@ public final class Connections {
     }
   }
 
-  // 0100007F:1CE8
+  // Parses the hexadecimal port from an address such as 0100007F:1CE8.
   private static int port(String address) {
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1), 16);
   }

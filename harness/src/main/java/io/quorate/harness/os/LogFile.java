@@ -11,9 +11,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Everything that a node printed, through all its lives. */
+/** The log file of a node, which contains its output across all restarts. */
 public record LogFile(Path path) {
-  /** Of the server's log, and what the JVM itself says on its way down. */
+  /** Matches errors in the server's log and fatal errors printed by the JVM. */
   private static final Pattern ERROR =
       Pattern.compile(
           "\\bERROR\\b|^Exception in thread|^# A fatal error has been detected"
@@ -49,16 +49,16 @@ public record LogFile(Path path) {
     return count(text) > 0;
   }
 
-  /** Lines with {@code text}. */
+  /** Returns the number of lines that contain {@code text}. */
   public long count(String text) {
     return lines().stream().filter(line -> line.contains(text)).count();
   }
 
   /**
-   * Fails when {@code node}, whose log this is, logged an error in which none of {@code allowed} is
-   * found.
+   * Asserts that the log contains no errors other than those matching an {@code allowed} pattern.
    *
-   * @throws AssertionError quoting all such lines
+   * @param node the node name to use in the failure message
+   * @throws AssertionError if there are other errors; the message quotes all of them
    */
   public void requireNoErrors(String node, List<Pattern> allowed) {
     var errors =

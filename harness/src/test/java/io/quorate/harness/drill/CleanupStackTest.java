@@ -11,86 +11,88 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 class CleanupStackTest {
-  private final CleanupStack undo = new CleanupStack();
+  private final CleanupStack cleanup = new CleanupStack();
   private final List<String> done = new ArrayList<>();
 
-  private CleanupStack.Entry push(String what) throws CleanupStack.Interrupted {
-    return undo.push("undo " + what, () -> done.add(what));
+  private CleanupStack.Entry push(String name) throws CleanupStack.DrillInterruptedException {
+    return cleanup.push("undo " + name, () -> done.add(name));
   }
 
   @Test
-  void allIsUndoneOnceTheNewestFirst() throws Exception {
+  void runsEachActionOnceInReverseOrder() throws Exception {
     push("keys");
     push("load");
-    undo.run(push("fault"));
+    cleanup.run(push("fault"));
     assertEquals(List.of("fault"), done);
-    assertTrue(undo.all().isEmpty());
-    assertTrue(undo.all().isEmpty());
+    assertTrue(cleanup.runAll().isEmpty());
+    assertTrue(cleanup.runAll().isEmpty());
     assertEquals(List.of("fault", "load", "keys"), done);
   }
 
   @Test
-  void oneThatFailsKeepsNoOtherFromBeingDone() throws Exception {
+  void continuesAfterAFailedAction() throws Exception {
     push("keys");
-    undo.push(
+    cleanup.push(
         "heal",
         () -> {
           throw new IOException("no nft");
         });
     push("fault");
-    assertEquals(List.of("could not heal: no nft"), undo.all());
+    assertEquals(List.of("could not heal: no nft"), cleanup.runAll());
     assertEquals(List.of("fault", "keys"), done);
   }
 
   @Test
-  void oneThatFailedIsTriedAgainInTheEnd() throws Exception {
-    var tries = new ArrayList<String>();
+  void retriesAFailedActionInTheFinalCleanup() throws Exception {
+    var attempts = new ArrayList<String>();
     var entry =
-        undo.push(
+        cleanup.push(
             "heal",
             () -> {
-              tries.add("once more");
-              if (tries.size() == 1) throw new IOException("busy");
+              attempts.add("attempt");
+              if (attempts.size() == 1) throw new IOException("busy");
             });
-    assertThrows(IOException.class, () -> undo.run(entry));
-    assertTrue(undo.all().isEmpty());
-    assertEquals(2, tries.size());
+    assertThrows(IOException.class, () -> cleanup.run(entry));
+    assertTrue(cleanup.runAll().isEmpty());
+    assertEquals(2, attempts.size());
   }
 
   @Test
-  void nothingIsStruckAfterAllWasUndone() {
-    assertTrue(undo.all().isEmpty());
-    assertThrows(CleanupStack.Interrupted.class, () -> push("fault"));
-    assertThrows(CleanupStack.Interrupted.class, () -> undo.act(() -> done.add("strike")));
+  void rejectsInjectionAfterTheFinalCleanup() {
+    assertTrue(cleanup.runAll().isEmpty());
+    assertThrows(CleanupStack.DrillInterruptedException.class, () -> push("fault"));
+    assertThrows(
+        CleanupStack.DrillInterruptedException.class,
+        () -> cleanup.runIfOpen(() -> done.add("inject")));
     assertTrue(done.isEmpty());
   }
 
   @Test
-  void undoingWaitsForTheStrikeThatIsUnderWay() throws Exception {
+  void cleanupWaitsForAnInjectionInProgress() throws Exception {
     push("fault");
-    var striking = new CountDownLatch(1);
-    var goOn = new CountDownLatch(1);
-    var striker =
+    var injecting = new CountDownLatch(1);
+    var proceed = new CountDownLatch(1);
+    var injector =
         Thread.ofPlatform()
             .start(
                 () -> {
                   try {
-                    undo.act(
+                    cleanup.runIfOpen(
                         () -> {
-                          striking.countDown();
-                          goOn.await();
-                          done.add("struck");
+                          injecting.countDown();
+                          proceed.await();
+                          done.add("injected");
                         });
                   } catch (Exception e) {
                     done.add(e.toString());
                   }
                 });
-    striking.await();
-    var undoer = Thread.ofPlatform().start(() -> done.addAll(undo.all()));
-    org.awaitility.Awaitility.await().until(() -> undoer.getState() == Thread.State.BLOCKED);
-    goOn.countDown();
-    striker.join();
-    undoer.join();
-    assertEquals(List.of("struck", "fault"), done);
+    injecting.await();
+    var cleaner = Thread.ofPlatform().start(() -> done.addAll(cleanup.runAll()));
+    org.awaitility.Awaitility.await().until(() -> cleaner.getState() == Thread.State.BLOCKED);
+    proceed.countDown();
+    injector.join();
+    cleaner.join();
+    assertEquals(List.of("injected", "fault"), done);
   }
 }

@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes histories line by line, with times in milliseconds. */
+/** Builds history files for tests, with times given in milliseconds. */
 final class Histories {
   static final String PROBE = "d/probe";
 
   private final List<String> lines = new ArrayList<>();
   private int process;
 
-  /** A write that was acknowledged by {@code node} with this version. */
+  /** Adds a write that {@code node} acknowledged with the given version. */
   Histories ok(String key, String value, int version, String node, long fromMs, long toMs) {
     return write(key, value, fromMs)
         .end(
@@ -38,7 +38,7 @@ final class Histories {
     return write(key, value, fromMs).end("info", key, "write", toMs, "");
   }
 
-  /** Version 0 = the key is absent. */
+  /** Adds a successful read. A null value with version 0 means that the key is absent. */
   Histories read(String key, @Nullable String value, int version, long fromMs, long toMs) {
     line("invoke", key, "read", fromMs, "");
     var found =
@@ -53,19 +53,19 @@ final class Histories {
     return this;
   }
 
-  private Histories end(String type, String key, String f, long ms, String more) {
-    line(type, key, f, ms, more);
+  private Histories end(String type, String key, String f, long ms, String extraFields) {
+    line(type, key, f, ms, extraFields);
     process++;
     return this;
   }
 
-  private void line(String type, String key, String f, long ms, String more) {
+  private void line(String type, String key, String f, long ms, String extraFields) {
     lines.add(
         "{\"process\":%d,\"type\":\"%s\",\"f\":\"%s\",\"key\":\"%s\",\"time\":%d%s}"
-            .formatted(process, type, f, key, ms * 1_000_000, more));
+            .formatted(process, type, f, key, ms * 1_000_000, extraFields));
   }
 
-  History at(Path file) {
+  History writeTo(Path file) {
     try {
       Files.write(file, lines);
       return History.read(file);

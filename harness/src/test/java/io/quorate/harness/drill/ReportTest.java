@@ -21,13 +21,13 @@ import org.xml.sax.InputSource;
 class ReportTest {
   private static final Instant NOON = Instant.parse("2026-06-01T12:00:00Z");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private final Histories history = new Histories();
 
-  private DrillReport report(long maxGapMs, List<String> troubles) {
+  private DrillReport report(long maxGapMs, List<String> errors) {
     history.ok(1, "n1", 950, 990).ok(2, "n2", 1_001, 1_300).ok(3, "n2", 1_301, 1_310);
     history.read(Histories.PROBE, "p3", 3, 1_400, 1_410);
-    var strikes = List.of(new InjectedFault("n1", true, true, 1_000_000_000));
+    var faults = List.of(new InjectedFault("n1", true, true, 1_000_000_000));
     var election =
         new Election(
             NOON.plusMillis(1_250),
@@ -49,18 +49,19 @@ class ReportTest {
         42,
         Duration.ofMillis(maxGapMs),
         new Timestamp(0, NOON),
-        strikes,
+        faults,
         List.of(1_305_000_000L),
         List.of(election),
-        DrillMeasurements.of(history.at(folder.resolve("h.jsonl")), Histories.PROBE, strikes),
+        DrillMeasurements.of(
+            history.writeTo(directory.resolve("h.jsonl")), Histories.PROBE, faults),
         Histories.PROBE,
-        folder.resolve("h.jsonl"),
+        directory.resolve("h.jsonl"),
         List.of(),
-        troubles);
+        errors);
   }
 
   @Test
-  void jsonHasThePromisedFields() throws Exception {
+  void jsonHasTheDocumentedFields() throws Exception {
     var text = Json.text(ReportJson.of(report(5_000, List.of())));
     assertTrue(
         text.startsWith(
@@ -76,16 +77,18 @@ class ReportTest {
   }
 
   @Test
-  void textSaysWhoMeasuredWhat() {
+  void textNamesTheSourceOfEachMeasurement() {
     var text = ReportText.of(report(5_000, List.of()));
-    assertTrue(text.startsWith("drill leader-kill: PASSED (a gap of at most 5s"), text);
+    assertTrue(text.startsWith("drill leader-kill: PASSED (max allowed gap 5s"), text);
     assertTrue(text.contains("detected     30 ms"), text);
     assertTrue(text.contains("client gap   p50 10 ms, max 310 ms"), text);
-    assertTrue(text.contains("(the cluster's record)") && text.contains("(the history)"), text);
+    assertTrue(
+        text.contains("(reported by the cluster)") && text.contains("(measured by the client)"),
+        text);
   }
 
   @Test
-  void aGapBeyondTheLimitFailsAndSaysSo() {
+  void failsWithAReasonWhenAGapExceedsTheLimit() {
     var report = report(309, List.of());
     assertFalse(report.passed());
     assertTrue(
@@ -94,18 +97,18 @@ class ReportTest {
   }
 
   @Test
-  void aGapOfJustTheLimitPasses() {
+  void passesWhenAGapEqualsTheLimit() {
     assertTrue(report(310, List.of()).passed());
   }
 
   @Test
-  void whatWentWrongOtherwiseFailsToo() {
+  void failsWhenTheDrillHadAnError() {
     assertFalse(report(5_000, List.of("could not heal: no nft")).passed());
   }
 
   @Test
-  void thePageIsCompleteInItselfAndTellsEverything() throws Exception {
-    var file = folder.resolve("report.html");
+  void htmlIsSelfContainedAndShowsAllEvents() throws Exception {
+    var file = directory.resolve("report.html");
     ReportFile.of(file).orElseThrow().write(report(5_000, List.of("<trouble>")));
     var page = Files.readString(file);
     for (var resource : List.of("http:", "https:", "src=", "href=", "@import", "url(", "<script")) {
@@ -113,29 +116,30 @@ class ReportTest {
     }
     assertTrue(page.contains("prefers-color-scheme: dark"), page);
     assertTrue(page.contains("&lt;it&gt; is gone") && page.contains("&lt;trouble&gt;"), page);
-    var picture = page.substring(page.indexOf("<svg"), page.indexOf("</svg>") + 6);
+    var chart = page.substring(page.indexOf("<svg"), page.indexOf("</svg>") + 6);
     var svg =
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()
-            .parse(new InputSource(new StringReader(picture)));
+            .parse(new InputSource(new StringReader(chart)));
     var lines = svg.getElementsByTagName("line");
     var writes = 0;
     for (var i = 0; i < lines.getLength(); i++) {
       if (lines.item(i).getAttributes().getNamedItem("class").getTextContent().equals("ok"))
         writes++;
     }
-    assertEquals(3, writes, "each write of the probe is drawn");
-    for (var mark : List.of("fault at n1", "detected", "n2 leads", "first write", "undone")) {
-      assertTrue(picture.contains(">" + mark + "<"), mark);
+    assertEquals(3, writes, "every probe write should be drawn");
+    for (var mark :
+        List.of("fault on n1", "detected", "n2 is leader", "first write", "fault reverted")) {
+      assertTrue(chart.contains(">" + mark + "<"), mark);
     }
-    assertTrue(picture.contains("310 ms without an acknowledged write"), picture);
+    assertTrue(chart.contains("310 ms without an acknowledged write"), chart);
   }
 
   @Test
-  void aReportNeedsAKnownFormAndAFolder() {
-    assertTrue(ReportFile.of(folder.resolve("a.pdf")).isEmpty());
-    assertTrue(ReportFile.of(folder.resolve("nowhere/a.html")).isEmpty());
-    assertTrue(ReportFile.of(folder.resolve("a.json")).isPresent());
+  void requiresASupportedExtensionAndAnExistingDirectory() {
+    assertTrue(ReportFile.of(directory.resolve("a.pdf")).isEmpty());
+    assertTrue(ReportFile.of(directory.resolve("nowhere/a.html")).isEmpty());
+    assertTrue(ReportFile.of(directory.resolve("a.json")).isPresent());
   }
 
   @Test
@@ -149,11 +153,11 @@ class ReportTest {
             base.drill(),
             base.seed(),
             Duration.ofSeconds(5),
-            base.began(),
-            base.strikes(),
+            base.startTime(),
+            base.faults(),
             base.undoneAtNanos(),
             List.of(unmeasured),
-            base.measured(),
+            base.measurements(),
             base.probeKey(),
             base.history(),
             List.of(),

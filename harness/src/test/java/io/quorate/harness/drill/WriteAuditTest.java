@@ -8,9 +8,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two acknowledged writes of one key, and what its last read proves. */
+/**
+ * Tests the detection of lost and duplicated writes. Each test starts with two acknowledged writes
+ * to one key and varies the final read.
+ */
 class WriteAuditTest {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private final Histories history = new Histories();
 
   @BeforeEach
@@ -19,29 +22,29 @@ class WriteAuditTest {
   }
 
   private WriteAudit audit() {
-    return WriteAudit.of(history.at(folder.resolve("h.jsonl")));
+    return WriteAudit.of(history.writeTo(directory.resolve("h.jsonl")));
   }
 
   @Test
-  void allIsThere() {
+  void findsNoLossWhenAllWritesArePresent() {
     history.read("k", "b", 2, 40, 50);
     assertEquals(new WriteAudit(0, 0), audit());
   }
 
   @Test
-  void anAbsentKeyHasLostAll() {
+  void countsAllWritesAsLostIfTheKeyIsAbsent() {
     history.read("k", null, 0, 40, 50);
     assertEquals(new WriteAudit(2, 0), audit());
   }
 
   @Test
-  void anOlderVersionHasLostTheNewer() {
+  void countsAWriteNewerThanTheFinalVersionAsLost() {
     history.read("k", "a", 1, 40, 50);
     assertEquals(new WriteAudit(1, 0), audit());
   }
 
   @Test
-  void aVersionWithAnotherValueHasLostTheOneThatWasAcknowledged() {
+  void countsAWriteAsLostIfItsVersionHasAnotherValue() {
     history.unknown("k", "c", 31, 39).read("k", "c", 2, 40, 50);
     assertEquals(new WriteAudit(1, 0), audit());
   }
@@ -53,16 +56,16 @@ class WriteAuditTest {
   }
 
   @Test
-  void onlyTheLostWriteItselfExplainsItsLoss() {
+  void excludesALossOnlyIfKeyAndValueMatch() {
     history.ok("k", "c", 2, "n2", 31, 39).read("k", "c", 2, 40, 50);
-    var all = history.at(folder.resolve("h.jsonl"));
-    assertEquals(0, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("k", "b")), all));
-    assertEquals(1, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("k", "a")), all));
-    assertEquals(1, WriteAudit.lostBesides(Set.of(new WriteAudit.Put("other", "b")), all));
+    var all = history.writeTo(directory.resolve("h.jsonl"));
+    assertEquals(0, WriteAudit.lostExcluding(Set.of(new WriteAudit.Put("k", "b")), all));
+    assertEquals(1, WriteAudit.lostExcluding(Set.of(new WriteAudit.Put("k", "a")), all));
+    assertEquals(1, WriteAudit.lostExcluding(Set.of(new WriteAudit.Put("other", "b")), all));
   }
 
   @Test
-  void aVersionThatNobodyWroteIsADuplicate() {
+  void countsAnUnexplainedVersionAsADuplicate() {
     history.read("k", "b", 3, 40, 50);
     assertEquals(new WriteAudit(0, 1), audit());
   }

@@ -17,10 +17,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is read of the system's own tables. */
+/** Tests the parsing of Linux {@code /proc} files and the recovery watchdog. */
 class LinuxFilesTest {
   @Test
-  void aConnectionIsTwoPortsAndAnInode() {
+  void parsesThePortsAndInodeOfEachSocket() {
     var table = new HashMap<String, Connections.End>();
     Connections.parse(
         List.of(
@@ -57,7 +57,7 @@ class LinuxFilesTest {
   }
 
   @Test
-  void controlGroupsOfVersion2AreUsedWhereTheFiltersToolLooks() {
+  void findsCgroupV2OnlyUnderSysFsCgroup() {
     var first = "25 24 0:22 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu";
     var second = "36 24 0:31 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw";
     var elsewhere = "37 24 0:32 / /mnt/cg rw - cgroup2 cgroup2 rw";
@@ -68,22 +68,22 @@ class LinuxFilesTest {
 
   @Test
   @Tag("integration") // needs Linux
-  void theGuardUndoesWhenWhatItWatchesIsGoneAndNotBefore() throws Exception {
-    var folder = Files.createTempDirectory("guard");
-    var undone = folder.resolve("undone");
+  void watchdogRevertsTheFaultOnlyAfterTheWatchedProcessExits() throws Exception {
+    var directory = Files.createTempDirectory("guard");
+    var undone = directory.resolve("undone");
     var watched = new ProcessBuilder("/bin/sleep", "60").start();
-    var guard =
+    var watchdog =
         RecoveryWatchdog.start("touch " + undone, Duration.ofSeconds(30), watched.toHandle());
     var released =
         RecoveryWatchdog.start(
-            "touch " + folder.resolve("never"), Duration.ofSeconds(30), watched.toHandle());
-    assertTrue(guard.isAlive() && released.isAlive());
+            "touch " + directory.resolve("never"), Duration.ofSeconds(30), watched.toHandle());
+    assertTrue(watchdog.isAlive() && released.isAlive());
     released.release();
     watched.destroyForcibly().waitFor();
     org.awaitility.Awaitility.await().until(() -> Files.exists(undone));
-    org.awaitility.Awaitility.await().until(() -> !guard.isAlive() && !released.isAlive());
-    assertTrue(Files.notExists(folder.resolve("never")));
+    org.awaitility.Awaitility.await().until(() -> !watchdog.isAlive() && !released.isAlive());
+    assertTrue(Files.notExists(directory.resolve("never")));
     Files.delete(undone);
-    Files.delete(folder);
+    Files.delete(directory);
   }
 }

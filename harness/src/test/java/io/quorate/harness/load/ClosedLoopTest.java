@@ -12,13 +12,13 @@ class ClosedLoopTest {
   private static final LoadPlan PLAN = new LoadPlan(new Keys("bench/", 10), 8, 0.5, 1);
 
   private final FakeClock clock = new FakeClock();
-  private final LoadRecorder recording = new LoadRecorder(clock);
+  private final LoadRecorder recorder = new LoadRecorder(clock);
   private final FakeTarget target = new FakeTarget();
   private final List<Runnable> paused = new ArrayList<>();
 
   private ClosedLoop start(int callers, Target... targets) {
     var loop =
-        new ClosedLoop(PLAN, List.of(targets), callers, recording, clock, task -> paused.add(task));
+        new ClosedLoop(PLAN, List.of(targets), callers, recorder, clock, task -> paused.add(task));
     loop.start();
     return loop;
   }
@@ -28,29 +28,29 @@ class ClosedLoopTest {
     start(3, target);
     for (var i = 0; i < 100; i++) {
       assertEquals(3, target.outstanding());
-      target.answer();
+      target.completeNext();
     }
-    assertEquals(103, target.asked());
-    assertEquals(3, target.mostOutstanding());
-    assertEquals(100, recording.interval().operations());
+    assertEquals(103, target.requestCount());
+    assertEquals(3, target.maxOutstanding());
+    assertEquals(100, recorder.interval().operations());
   }
 
   @Test
   void thousandsOfCallersNeedNoThreads() {
     var before = Thread.getAllStackTraces().size();
     start(10_000, target);
-    for (var i = 0; i < 20_000; i++) target.answer();
+    for (var i = 0; i < 20_000; i++) target.completeNext();
     assertEquals(10_000, target.outstanding());
     assertTrue(Thread.getAllStackTraces().size() < before + 10);
   }
 
   @Test
-  void answersThatComeAtOnceDoNotDeepenTheStack() {
-    target.answerAtOnce(200_000);
+  void synchronousCompletionsDoNotGrowTheStack() {
+    target.completeSynchronously(200_000);
     start(1, target);
-    assertEquals(200_001, target.asked());
+    assertEquals(200_001, target.requestCount());
     assertEquals(1, target.outstanding());
-    assertEquals(200_000, recording.interval().operations());
+    assertEquals(200_000, recorder.interval().operations());
   }
 
   @Test
@@ -64,20 +64,20 @@ class ClosedLoopTest {
   @Test
   void aFailureIsCountedAndItsCallerPauses() {
     start(3, target);
-    target.fail();
+    target.failNext();
     assertEquals(2, target.outstanding());
     assertEquals(1, paused.size());
-    target.answer();
-    assertEquals(2, target.outstanding(), "the others go on");
+    target.completeNext();
+    assertEquals(2, target.outstanding(), "the other callers should continue");
     paused.removeFirst().run();
     assertEquals(3, target.outstanding());
-    var interval = recording.interval();
+    var interval = recorder.interval();
     assertEquals(1, interval.operations());
     assertEquals(1, interval.errors());
   }
 
   @Test
-  void aTargetThatThrowsCountsAsOneThatFails() {
+  void countsAThrownExceptionAsAFailure() {
     var broken =
         new Target() {
           @Override
@@ -92,21 +92,21 @@ class ClosedLoopTest {
         };
     start(2, broken);
     assertEquals(2, paused.size());
-    assertEquals(2, recording.interval().errors());
+    assertEquals(2, recorder.interval().errors());
   }
 
   @Test
-  void afterItsStopItIsIdleWhenAllHaveEnded() {
+  void becomesIdleAfterStopOnceAllCallersFinish() {
     var loop = start(3, target);
-    target.fail();
+    target.failNext();
     loop.stop();
     assertEquals(3, loop.unfinished());
-    target.answer();
-    target.answer();
-    assertEquals(3, target.asked());
-    assertEquals(1, loop.idle().getCount(), "one is in its pause");
+    target.completeNext();
+    target.completeNext();
+    assertEquals(3, target.requestCount());
+    assertEquals(1, loop.idle().getCount(), "one caller is still paused after its failure");
     paused.removeFirst().run();
     assertEquals(0, loop.idle().getCount());
-    assertEquals(3, target.asked());
+    assertEquals(3, target.requestCount());
   }
 }

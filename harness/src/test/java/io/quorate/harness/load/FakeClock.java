@@ -5,14 +5,14 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A time that passes only while somebody waits, and what happens in it. For one thread. */
+/** A simulated clock that runs scheduled events while the caller waits on it. Not thread-safe. */
 final class FakeClock implements Clock {
-  private record Event(long at, long number, Runnable what) {}
+  private record Event(long at, long sequence, Runnable action) {}
 
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
+      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::sequence));
   private long now = 1_000;
-  private long number;
+  private long sequence;
 
   @Override
   public long nanos() {
@@ -20,26 +20,26 @@ final class FakeClock implements Clock {
   }
 
   @Override
-  public boolean await(CountDownLatch latch, long until) {
+  public boolean await(CountDownLatch latch, long deadline) {
     while (latch.getCount() > 0) {
       var next = events.peek();
-      if (next == null || next.at() > until) {
-        now = Math.max(now, until);
+      if (next == null || next.at() > deadline) {
+        now = Math.max(now, deadline);
         break;
       }
       events.remove(next);
       now = Math.max(now, next.at());
-      next.what().run();
+      next.action().run();
     }
     return latch.getCount() == 0;
   }
 
-  void pass(long ms) {
+  void advance(long ms) {
     now += TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
-  /** Lets it happen so much later. */
-  void later(long ms, Runnable what) {
-    events.add(new Event(now + TimeUnit.MILLISECONDS.toNanos(ms), number++, what));
+  /** Schedules an action to run after the given simulated delay. */
+  void schedule(long ms, Runnable action) {
+    events.add(new Event(now + TimeUnit.MILLISECONDS.toNanos(ms), sequence++, action));
   }
 }

@@ -3,58 +3,58 @@ package io.quorate.harness.load;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 
-/** A store that answers when it is told to. For one thread. */
+/** A fake store whose operations complete only when the test completes them. Not thread-safe. */
 final class FakeTarget implements Target {
   private final ArrayDeque<CompletableFuture<Object>> outstanding = new ArrayDeque<>();
-  private int asked;
-  private int atOnce;
-  private int mostOutstanding;
+  private int requestCount;
+  private int synchronousRemaining;
+  private int maxOutstanding;
 
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
-    return ask();
+    return submit();
   }
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    return ask();
+    return submit();
   }
 
-  private CompletableFuture<?> ask() {
-    asked++;
-    if (atOnce > 0) {
-      atOnce--;
+  private CompletableFuture<?> submit() {
+    requestCount++;
+    if (synchronousRemaining > 0) {
+      synchronousRemaining--;
       return CompletableFuture.completedFuture("done");
     }
-    var answer = new CompletableFuture<>();
-    outstanding.add(answer);
-    mostOutstanding = Math.max(mostOutstanding, outstanding.size());
-    return answer;
+    var future = new CompletableFuture<>();
+    outstanding.add(future);
+    maxOutstanding = Math.max(maxOutstanding, outstanding.size());
+    return future;
   }
 
-  /** The next so many operations are done before their call returns. */
-  void answerAtOnce(int operations) {
-    atOnce = operations;
+  /** Makes the given number of subsequent operations complete synchronously. */
+  void completeSynchronously(int operations) {
+    synchronousRemaining = operations;
   }
 
-  /** Completes the oldest operation. */
-  void answer() {
+  /** Completes the oldest outstanding operation successfully. */
+  void completeNext() {
     outstanding.remove().complete("done");
   }
 
-  void fail() {
+  void failNext() {
     outstanding.remove().completeExceptionally(new IllegalStateException("no"));
   }
 
-  int asked() {
-    return asked;
+  int requestCount() {
+    return requestCount;
   }
 
   int outstanding() {
     return outstanding.size();
   }
 
-  int mostOutstanding() {
-    return mostOutstanding;
+  int maxOutstanding() {
+    return maxOutstanding;
   }
 }

@@ -20,18 +20,18 @@ class LoadPlanTest {
   }
 
   @Test
-  void keysAreInTheOrderOfTheirNumbers() {
-    var keys = new Keys("bench/", Keys.MOST);
+  void keysSortInNumericOrder() {
+    var keys = new Keys("bench/", Keys.MAX_COUNT);
     assertEquals("bench/0000000000", text(keys.key(0)));
     assertEquals("bench/0000000907", text(keys.key(907)));
-    assertEquals("bench/0099999999", text(keys.key(Keys.MOST - 1)));
+    assertEquals("bench/0099999999", text(keys.key(Keys.MAX_COUNT - 1)));
     assertEquals("bench/0100000000", text(keys.key(keys.count())));
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void rejectsInvalidParameters() {
     assertThrows(IllegalArgumentException.class, () -> new Keys("bench/", 0));
-    assertThrows(IllegalArgumentException.class, () -> new Keys("bench/", Keys.MOST + 1));
+    assertThrows(IllegalArgumentException.class, () -> new Keys("bench/", Keys.MAX_COUNT + 1));
     var keys = new Keys("bench/", 1);
     assertThrows(IllegalArgumentException.class, () -> new LoadPlan(keys, -1, 0, 1));
     assertThrows(IllegalArgumentException.class, () -> new LoadPlan(keys, 1, 1.5, 1));
@@ -43,7 +43,7 @@ class LoadPlanTest {
   }
 
   @Test
-  void aPlanSaysWhatItConsistsOf() {
+  void derivesOperationKindsFromTheReadShare() {
     var keys = new Keys("bench/", 1);
     assertEquals(List.of(OperationKind.PUT), new LoadPlan(keys, 1, 0, 1).kinds());
     assertEquals(List.of(OperationKind.GET), new LoadPlan(keys, 1, 1, 1).kinds());
@@ -51,8 +51,8 @@ class LoadPlanTest {
         List.of(OperationKind.PUT, OperationKind.GET), new LoadPlan(keys, 1, 0.5, 1).kinds());
   }
 
-  /** Remembers what it was sent. */
-  private static final class Memory implements Target {
+  /** A target that records the keys and values it receives. */
+  private static final class RecordingTarget implements Target {
     private final List<String> keys = new ArrayList<>();
     private final List<String> values = new ArrayList<>();
 
@@ -70,15 +70,15 @@ class LoadPlanTest {
     }
   }
 
-  private static Memory send(long seed) {
-    var memory = new Memory();
+  private static RecordingTarget send(long seed) {
+    var target = new RecordingTarget();
     var random = new SplittableRandom(seed);
     var plan = new LoadPlan(new Keys("bench/", 8), 16, 0.25, seed);
     var choices = new RandomChoices(plan, new Values(16, random), random);
     for (var i = 0; i < 1_000; i++) {
-      assertTrue(choices.send(choices.kind(), memory).isDone());
+      assertTrue(choices.send(choices.kind(), target).isDone());
     }
-    return memory;
+    return target;
   }
 
   @Test
@@ -86,19 +86,21 @@ class LoadPlanTest {
     var sent = send(1);
     assertEquals(8, new TreeSet<>(sent.keys).size());
     assertEquals(750.0, sent.values.size(), 80.0);
-    assertTrue(new HashSet<>(sent.values).size() > sent.values.size() - 10, "values differ");
+    assertTrue(
+        new HashSet<>(sent.values).size() > sent.values.size() - 10,
+        "values should be mostly distinct");
   }
 
   @Test
-  void aSeedRepeatsThem() {
+  void sameSeedProducesTheSameChoices() {
     assertEquals(send(7).keys, send(7).keys);
     assertEquals(send(7).values, send(7).values);
   }
 
   @Test
   void theLoaderPutsEveryKeyOnceUnlessItIsStopped() {
-    var one = new Memory();
-    var other = new Memory();
+    var one = new RecordingTarget();
+    var other = new RecordingTarget();
     var plan = new LoadPlan(new Keys("bench/", 1_001), 4, 1, 1);
     assertEquals(1_001, Loader.load(plan, List.of(one, other), () -> false).keys());
     var all = new TreeSet<>(one.keys);
@@ -109,7 +111,7 @@ class LoadPlanTest {
   }
 
   @Test
-  void valuesHaveTheirSize() {
+  void valuesHaveTheRequestedSize() {
     var random = new SplittableRandom(1);
     assertArrayEquals(new byte[0], new Values(0, random).next(random));
     assertEquals(1 << 20, new Values(1 << 20, random).next(random).length);

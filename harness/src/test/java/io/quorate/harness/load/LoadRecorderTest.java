@@ -12,21 +12,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class LoadRecorderTest {
-  /** Its answers and failures say what they are. */
-  private static final class Told implements Target {
+  /**
+   * A target that treats the response "hit" as a hit and uses an exception's message as its error
+   * code.
+   */
+  private static final class StubTarget implements Target {
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {
-      throw new AssertionError("nothing is sent here");
+      throw new AssertionError("this test should not send operations");
     }
 
     @Override
     public CompletableFuture<?> get(byte[] key) {
-      throw new AssertionError("nothing is sent here");
+      throw new AssertionError("this test should not send operations");
     }
 
     @Override
-    public boolean isHit(@Nullable Object answer) {
-      return "hit".equals(answer);
+    public boolean isHit(@Nullable Object response) {
+      return "hit".equals(response);
     }
 
     @Override
@@ -36,20 +39,21 @@ class LoadRecorderTest {
   }
 
   private final FakeClock clock = new FakeClock();
-  private final LoadRecorder recording = new LoadRecorder(clock);
-  private final Target target = new Told();
+  private final LoadRecorder recorder = new LoadRecorder(clock);
+  private final Target target = new StubTarget();
 
-  private boolean ended(OperationKind kind, @Nullable Object answer, @Nullable Throwable thrown) {
-    return recording.ended(kind, clock.nanos(), target, answer, thrown);
+  private boolean complete(
+      OperationKind kind, @Nullable Object response, @Nullable Throwable thrown) {
+    return recorder.recordCompletion(kind, clock.nanos(), target, response, thrown);
   }
 
   @Test
-  void failuresAreCountedByTheirCodeAndUnknownOutcomesApart() {
-    assertFalse(ended(OperationKind.PUT, null, new IllegalStateException("REFUSED")));
-    assertFalse(ended(OperationKind.PUT, null, new AssertionError("TIMEOUT")));
+  void groupsFailuresByKindCodeAndOutcome() {
+    assertFalse(complete(OperationKind.PUT, null, new IllegalStateException("REFUSED")));
+    assertFalse(complete(OperationKind.PUT, null, new AssertionError("TIMEOUT")));
     assertFalse(
-        ended(OperationKind.PUT, null, new CompletionException(new AssertionError("TIMEOUT"))));
-    assertFalse(ended(OperationKind.GET, null, new AssertionError("TIMEOUT")));
+        complete(OperationKind.PUT, null, new CompletionException(new AssertionError("TIMEOUT"))));
+    assertFalse(complete(OperationKind.GET, null, new AssertionError("TIMEOUT")));
     assertEquals(
         Map.of(
             new FailureCategory(OperationKind.PUT, "REFUSED", false),
@@ -58,15 +62,15 @@ class LoadRecorderTest {
             2L,
             new FailureCategory(OperationKind.GET, "TIMEOUT", false),
             1L),
-        recording.interval().failures());
+        recorder.interval().failures());
   }
 
   @Test
   void aGetThatFindsNothingIsAnError() {
-    assertTrue(ended(OperationKind.GET, "hit", null));
-    assertFalse(ended(OperationKind.GET, "miss", null));
-    assertTrue(ended(OperationKind.PUT, "miss", null));
-    var interval = recording.interval();
+    assertTrue(complete(OperationKind.GET, "hit", null));
+    assertFalse(complete(OperationKind.GET, "miss", null));
+    assertTrue(complete(OperationKind.PUT, "miss", null));
+    var interval = recorder.interval();
     assertEquals(2, interval.operations());
     assertEquals(
         Map.of(new FailureCategory(OperationKind.GET, "NOT_FOUND", false), 1L),
@@ -74,14 +78,14 @@ class LoadRecorderTest {
   }
 
   @Test
-  void anIntervalHasWhatEndedSinceTheLastOne() {
-    ended(OperationKind.PUT, "done", null);
-    ended(OperationKind.PUT, null, new IllegalStateException("REFUSED"));
-    recording.notSent(4);
-    var first = recording.interval();
-    clock.pass(7);
-    ended(OperationKind.PUT, "done", null);
-    var second = recording.interval();
+  void anIntervalContainsOnlyResultsSinceThePreviousOne() {
+    complete(OperationKind.PUT, "done", null);
+    complete(OperationKind.PUT, null, new IllegalStateException("REFUSED"));
+    recorder.notSent(4);
+    var first = recorder.interval();
+    clock.advance(7);
+    complete(OperationKind.PUT, "done", null);
+    var second = recorder.interval();
     assertEquals(1, first.operations());
     assertEquals(1, first.errors());
     assertEquals(4, first.notSent());
@@ -92,12 +96,12 @@ class LoadRecorderTest {
   }
 
   @Test
-  void theLongestAndTheShortestLatencyFit() {
-    var began = clock.nanos();
-    assertTrue(recording.ended(OperationKind.PUT, began + 5, target, "done", null));
-    clock.pass(TimeUnit.DAYS.toMillis(30));
-    assertTrue(recording.ended(OperationKind.PUT, began, target, "done", null));
-    var latencies = recording.interval().latencies().put();
+  void clampsLatenciesToTheRecordableRange() {
+    var startNanos = clock.nanos();
+    assertTrue(recorder.recordCompletion(OperationKind.PUT, startNanos + 5, target, "done", null));
+    clock.advance(TimeUnit.DAYS.toMillis(30));
+    assertTrue(recorder.recordCompletion(OperationKind.PUT, startNanos, target, "done", null));
+    var latencies = recorder.interval().latencies().put();
     assertEquals(0, latencies.getMinValue());
     assertEquals(1.0, latencies.getMaxValue() / (double) TimeUnit.DAYS.toNanos(1), 0.001);
   }

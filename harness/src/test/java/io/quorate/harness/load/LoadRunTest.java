@@ -12,40 +12,44 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** Two callers on a store that takes 100 ms: 20 operations per second, in a made-up time. */
+/**
+ * Tests load runs in simulated time. Two callers use a store with a latency of 100 ms, which yields
+ * 20 operations per second.
+ */
 class LoadRunTest {
   private final FakeClock clock = new FakeClock();
   private final SlowStore store = new SlowStore(clock);
   private final CountDownLatch interruption = new CountDownLatch(1);
-  private final List<SecondSample> told = new ArrayList<>();
+  private final List<SecondSample> samples = new ArrayList<>();
 
   private Report run(int warmUp, int seconds, double readShare) throws InterruptedException {
     var plan = new LoadPlan(new Keys("bench/", 10), 8, readShare, 1);
-    var recording = new LoadRecorder(clock);
+    var recorder = new LoadRecorder(clock);
     var loop =
-        new ClosedLoop(plan, List.of(store), 2, recording, clock, task -> clock.later(50, task));
+        new ClosedLoop(plan, List.of(store), 2, recorder, clock, task -> clock.schedule(50, task));
     var times = new LoadRun.Times(warmUp, seconds, Duration.ofMillis(SlowStore.TIMEOUT_MS));
-    return new LoadRun(plan.kinds(), loop, recording, times, clock).run(interruption, told::add);
+    return new LoadRun(plan.kinds(), loop, recorder, times, clock).run(interruption, samples::add);
   }
 
   @Test
-  void theWarmUpIsToldAndNotCounted() throws Exception {
+  void reportsWarmUpProgressButExcludesItFromTheResults() throws Exception {
     var report = run(2, 3, 0);
-    assertEquals(RunResult.DONE, report.ended());
+    assertEquals(RunResult.DONE, report.result());
     assertFalse(report.partial());
     assertEquals(60, report.operations());
     assertEquals(3.0, report.seconds(), 1e-9);
     assertEquals(20.0, report.opsPerSecond(), 1e-9);
     assertEquals(0, report.errors());
     assertEquals(
-        List.of(true, true, false, false, false), told.stream().map(SecondSample::warmUp).toList());
+        List.of(true, true, false, false, false),
+        samples.stream().map(SecondSample::warmUp).toList());
     assertEquals(
-        List.of(20L, 20L, 20L, 20L, 20L), told.stream().map(SecondSample::operations).toList());
-    assertEquals(told, report.perSecond());
+        List.of(20L, 20L, 20L, 20L, 20L), samples.stream().map(SecondSample::operations).toList());
+    assertEquals(samples, report.perSecond());
   }
 
   @Test
-  void whatIsInFlightAtTheEndCountsForLatenciesAndNotForThroughput() throws Exception {
+  void lateOperationsCountForLatencyButNotThroughput() throws Exception {
     var report = run(0, 1, 0);
     assertEquals(20, report.operations());
     assertEquals(2, report.late());
@@ -54,22 +58,22 @@ class LoadRunTest {
   }
 
   @Test
-  void anInterruptedRunReportsWhatThereIs() throws Exception {
-    clock.later(3_500, interruption::countDown);
+  void anInterruptedRunReportsPartialResults() throws Exception {
+    clock.schedule(3_500, interruption::countDown);
     var report = run(2, 30, 0);
-    assertEquals(RunResult.INTERRUPTED, report.ended());
+    assertEquals(RunResult.INTERRUPTED, report.result());
     assertTrue(report.partial());
     assertFalse(report.warmUpOnly());
     assertEquals(1.5, report.seconds(), 1e-9);
     assertEquals(28, report.operations());
     assertEquals(2, report.late());
     var text = ReportText.of(report);
-    assertTrue(text.contains("PARTIAL: interrupted; these are 1.5 s\n"), text);
+    assertTrue(text.contains("PARTIAL: interrupted; results cover 1.5 s\n"), text);
   }
 
   @Test
-  void interruptedInTheWarmUpItReportsTheWarmUpAndSaysSo() throws Exception {
-    clock.later(1_500, interruption::countDown);
+  void aRunInterruptedDuringWarmUpReportsWarmUpResults() throws Exception {
+    clock.schedule(1_500, interruption::countDown);
     var report = run(10, 30, 0);
     assertTrue(report.warmUpOnly());
     assertEquals(28, report.operations());
@@ -77,10 +81,10 @@ class LoadRunTest {
   }
 
   @Test
-  void aStoreThatDiesEndsTheRunAndLeavesWhatWasMeasured() throws Exception {
-    store.diesAfter(4_050);
+  void abortsWithPartialResultsWhenTheStoreFails() throws Exception {
+    store.crashAfter(4_050);
     var report = run(2, 60, 0);
-    assertEquals(RunResult.UNANSWERED, report.ended());
+    assertEquals(RunResult.UNANSWERED, report.result());
     assertEquals(42, report.operations());
     assertTrue(report.perSecond().size() < 20, () -> "seconds " + report.perSecond().size());
     assertTrue(report.errors() > 0);
@@ -89,50 +93,51 @@ class LoadRunTest {
   }
 
   @Test
-  void aStoreThatDiesShortlyBeforeTheEndIsNoticedToo() throws Exception {
-    store.diesAfter(4_050);
+  void detectsAStoreFailureShortlyBeforeTheEnd() throws Exception {
+    store.crashAfter(4_050);
     var report = run(0, 5, 0);
-    assertEquals(RunResult.UNANSWERED, report.ended());
+    assertEquals(RunResult.UNANSWERED, report.result());
     assertEquals(5, report.perSecond().size());
     assertEquals(2, report.errors());
   }
 
   @Test
-  void aStoreThatNeverAnswersDoesNotHoldTheRun() throws Exception {
-    store.fallsSilentAfter(1_050);
+  void finishesEvenIfTheStoreNeverResponds() throws Exception {
+    store.hangAfter(1_050);
     var report = run(0, 2, 0);
-    assertEquals(RunResult.UNANSWERED, report.ended());
+    assertEquals(RunResult.UNANSWERED, report.result());
     assertEquals(2, report.unfinished());
     assertTrue(ReportText.of(report).contains("unfinished: 2"), ReportText.of(report));
   }
 
   @Test
-  void failuresAmongSuccessesAreCountedAndEndNothing() throws Exception {
-    store.refuse(3);
+  void countsOccasionalFailuresWithoutAborting() throws Exception {
+    store.failNext(3);
     var report = run(0, 3, 0);
-    assertEquals(RunResult.DONE, report.ended());
+    assertEquals(RunResult.DONE, report.result());
     assertEquals(3, report.errors());
     assertEquals(3, report.unknown());
     assertTrue(
-        ReportText.of(report).contains("errors: 3 (TIMEOUT 3), of them 3 puts of unknown outcome"),
+        ReportText.of(report)
+            .contains("errors: 3 (TIMEOUT 3), including 3 puts with unknown outcome"),
         ReportText.of(report));
   }
 
   @Test
   void aRunThatOnlyFailsIsNotDone() throws Exception {
-    store.refuse(1_000);
+    store.failNext(1_000);
     var report = run(0, 1, 1);
-    assertEquals(RunResult.UNANSWERED, report.ended());
+    assertEquals(RunResult.UNANSWERED, report.result());
     assertEquals(0, report.operations());
-    assertEquals(0, report.unknown(), "gets change nothing");
+    assertEquals(0, report.unknown(), "a failed get never has an unknown outcome");
     var json = new ObjectMapper().readTree(Json.text(ReportJson.of(report)));
     assertEquals("null", json.requiredAt("/latency_us/p50").asText());
     assertEquals(0.0, json.requiredAt("/ops_per_second").doubleValue());
   }
 
   @Test
-  void jsonHasThePromisedFields() throws Exception {
-    store.refuse(1);
+  void jsonHasTheDocumentedFields() throws Exception {
+    store.failNext(1);
     var report = run(1, 2, 0);
     var text = Json.text(ReportJson.of(report));
     assertTrue(
@@ -143,7 +148,8 @@ class LoadRunTest {
       var micros = json.requiredAt("/latency_us/" + name).doubleValue();
       assertEquals(100_000, micros, 100, name);
     }
-    assertEquals(0L, json.requiredAt("/errors").longValue(), "it was in the warm-up");
+    assertEquals(
+        0L, json.requiredAt("/errors").longValue(), "errors during the warm-up should not count");
     assertEquals("false", json.requiredAt("/partial").toString());
     assertEquals("done", json.requiredAt("/ended").asText());
     assertEquals(2.0, json.requiredAt("/seconds").doubleValue());
@@ -163,7 +169,7 @@ class LoadRunTest {
   }
 
   @Test
-  void aMixedLoadIsToldTogetherAndByOperation() throws Exception {
+  void reportsAMixedLoadOverallAndByOperation() throws Exception {
     var report = run(0, 3, 0.5);
     assertEquals(60, report.operations(OperationKind.PUT) + report.operations(OperationKind.GET));
     assertTrue(

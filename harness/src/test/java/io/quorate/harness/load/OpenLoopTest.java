@@ -9,12 +9,13 @@ class OpenLoopTest {
   private static final LoadPlan PLAN = new LoadPlan(new Keys("bench/", 10), 8, 0, 1);
 
   private final FakeClock clock = new FakeClock();
-  private final LoadRecorder recording = new LoadRecorder(clock);
+  private final LoadRecorder recorder = new LoadRecorder(clock);
   private final FakeTarget target = new FakeTarget();
 
-  private OpenLoop begin(double rate, int most, Target... targets) {
+  private OpenLoop begin(double rate, int maxOutstanding, Target... targets) {
     var loop =
-        new OpenLoop(PLAN, List.of(targets), new Schedule.Open(rate, most), recording, clock);
+        new OpenLoop(
+            PLAN, List.of(targets), new Schedule.Open(rate, maxOutstanding), recorder, clock);
     loop.begin();
     return loop;
   }
@@ -24,29 +25,29 @@ class OpenLoopTest {
   }
 
   @Test
-  void operationsAreSentWhenTheirTimeHasComeWhateverBecameOfTheOthers() {
+  void sendsOnScheduleRegardlessOfOutstandingOperations() {
     var loop = begin(100, 1_000, target);
-    assertEquals(10.0, ms(loop.sendDue()), "the next one is due in 10 ms");
-    assertEquals(1, target.asked());
-    clock.pass(9);
+    assertEquals(10.0, ms(loop.sendDue()), "the next operation should be due in 10 ms");
+    assertEquals(1, target.requestCount());
+    clock.advance(9);
     assertEquals(1.0, ms(loop.sendDue()));
-    assertEquals(1, target.asked());
-    clock.pass(1);
+    assertEquals(1, target.requestCount());
+    clock.advance(1);
     assertEquals(10.0, ms(loop.sendDue()));
-    assertEquals(2, target.asked());
-    clock.pass(1_000);
+    assertEquals(2, target.requestCount());
+    clock.advance(1_000);
     assertEquals(10.0, ms(loop.sendDue()));
     assertEquals(102, target.outstanding());
   }
 
   @Test
-  void aLatencyCountsFromWhenTheOperationWasDue() {
+  void measuresLatencyFromTheScheduledTime() {
     var loop = begin(10, 1_000, target);
-    clock.pass(250); // the generator is late
+    clock.advance(250); // the generator falls behind
     loop.sendDue();
-    clock.pass(50);
-    while (target.outstanding() > 0) target.answer();
-    var latencies = recording.interval().latencies().put();
+    clock.advance(50);
+    while (target.outstanding() > 0) target.completeNext();
+    var latencies = recorder.interval().latencies().put();
     assertEquals(3, latencies.getTotalCount());
     assertEquals(300.0, ms(latencies.getMaxValue()), 1.0);
     assertEquals(200.0, ms(latencies.getValueAtPercentile(50)), 1.0);
@@ -54,42 +55,42 @@ class OpenLoopTest {
   }
 
   @Test
-  void whatExceedsTheBoundIsNotSentAndCounted() {
+  void countsOperationsOverTheLimitAsNotSent() {
     var loop = begin(1_000, 2, target);
-    clock.pass(4);
+    clock.advance(4);
     loop.sendDue();
     assertEquals(2, target.outstanding());
-    target.answer();
-    clock.pass(1);
+    target.completeNext();
+    clock.advance(1);
     loop.sendDue();
     assertEquals(2, target.outstanding());
-    var interval = recording.interval();
+    var interval = recorder.interval();
     assertEquals(3, interval.notSent());
     assertEquals(1, interval.operations());
   }
 
   @Test
-  void aBoundIsReachedExactly() {
+  void sendsUpToExactlyTheLimit() {
     var loop = begin(1_000, 1, target);
     loop.sendDue();
     assertEquals(1, target.outstanding());
-    assertEquals(0, recording.interval().notSent());
+    assertEquals(0, recorder.interval().notSent());
   }
 
   @Test
-  void whatWasDueAtTheStopAndNotSentIsCounted() {
+  void countsOverdueOperationsAsNotSentOnStop() {
     var loop = begin(1_000, 100, target);
     loop.sendDue();
-    clock.pass(5);
+    clock.advance(5);
     loop.stop();
     loop.sendDue();
     loop.finish();
-    assertEquals(1, target.asked());
-    assertEquals(5, recording.interval().notSent());
+    assertEquals(1, target.requestCount());
+    assertEquals(5, recorder.interval().notSent());
   }
 
   @Test
-  void itIsIdleWhenItWasStoppedAndAllHaveEnded() {
+  void becomesIdleAfterStopOnceAllOperationsComplete() {
     var loop = begin(1_000, 100, target);
     loop.sendDue();
     loop.stop();
@@ -97,18 +98,18 @@ class OpenLoopTest {
     loop.finish();
     assertEquals(1, loop.idle().getCount());
     assertEquals(1, loop.unfinished());
-    target.fail();
+    target.failNext();
     assertEquals(0, loop.idle().getCount());
     assertEquals(0, loop.unfinished());
   }
 
   @Test
-  void targetsTakeTurns() {
+  void sendsToTargetsInRoundRobinOrder() {
     var other = new FakeTarget();
     var loop = begin(1_000, 100, target, other);
-    clock.pass(6);
+    clock.advance(6);
     loop.sendDue();
-    assertEquals(4, target.asked());
-    assertEquals(3, other.asked());
+    assertEquals(4, target.requestCount());
+    assertEquals(3, other.requestCount());
   }
 }

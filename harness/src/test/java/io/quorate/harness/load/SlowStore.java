@@ -3,64 +3,64 @@ package io.quorate.harness.load;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A store that takes 100 ms for an operation; once it is dead, operations fail after their deadline
- * of 5 s. For one thread.
+ * A fake store in which each operation takes 100 ms. After a simulated crash, operations fail with
+ * a timeout of 5 s. Not thread-safe.
  */
 final class SlowStore implements Target {
   static final long TIMEOUT_MS = 5_000;
 
-  private static final long TAKES_MS = 100;
+  private static final long LATENCY_MS = 100;
 
   private final FakeClock clock;
   private boolean dead;
-  private boolean silent;
-  private int refused;
+  private boolean unresponsive;
+  private int failuresRemaining;
 
   SlowStore(FakeClock clock) {
     this.clock = clock;
   }
 
-  /** From so much later on it is dead. */
-  void diesAfter(long ms) {
-    clock.later(ms, () -> dead = true);
+  /** Simulates a crash after the given delay. */
+  void crashAfter(long ms) {
+    clock.schedule(ms, () -> dead = true);
   }
 
-  /** From so much later on futures do not complete any more. */
-  void fallsSilentAfter(long ms) {
-    clock.later(ms, () -> silent = true);
+  /** Stops completing new operations after the given delay. */
+  void hangAfter(long ms) {
+    clock.schedule(ms, () -> unresponsive = true);
   }
 
-  /** The next so many operations fail. */
-  void refuse(int operations) {
-    refused = operations;
+  /** Makes the given number of subsequent operations fail. */
+  void failNext(int operations) {
+    failuresRemaining = operations;
   }
 
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
-    return ask();
+    return submit();
   }
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    return ask();
+    return submit();
   }
 
-  private CompletableFuture<?> ask() {
-    var answer = new CompletableFuture<>();
-    if (silent) return answer;
+  private CompletableFuture<?> submit() {
+    var future = new CompletableFuture<>();
+    if (unresponsive) return future;
     if (dead) {
-      clock.later(TIMEOUT_MS, () -> fail(answer));
-    } else if (refused > 0) {
-      refused--;
-      clock.later(TAKES_MS, () -> fail(answer));
+      clock.schedule(TIMEOUT_MS, () -> fail(future));
+    } else if (failuresRemaining > 0) {
+      failuresRemaining--;
+      clock.schedule(LATENCY_MS, () -> fail(future));
     } else {
-      clock.later(TAKES_MS, () -> answer.complete("done"));
+      clock.schedule(LATENCY_MS, () -> future.complete("done"));
     }
-    return answer;
+    return future;
   }
 
-  private static void fail(CompletableFuture<?> answer) {
-    answer.completeExceptionally(new IllegalStateException("no"));
+  private static void fail(CompletableFuture<?> future) {
+    future.completeExceptionally(new IllegalStateException("no"));
   }
 
   @Override

@@ -17,18 +17,19 @@ class AotCacheTest {
     "quorate.jar, false",
     "lib/quorate-server.jar, false",
     "quorate.aot.sha256, false",
-    "lib/other-1.0.jar, true", // another version has another name, which quorate.jar lists
+    "lib/other-1.0.jar, true", // a new version would change quorate.jar too
   })
-  void aCacheIsUsedWithTheJarsThatItWasMadeOf(String replaced, boolean used, @TempDir Path folder)
-      throws IOException {
-    Files.createDirectory(folder.resolve("lib"));
+  void usesACacheOnlyWithTheJarsItWasBuiltFrom(
+      String replaced, boolean used, @TempDir Path directory) throws IOException {
+    Files.createDirectory(directory.resolve("lib"));
     for (var file :
         List.of("quorate.jar", "lib/quorate-server.jar", "lib/other-1.0.jar", "quorate.aot")) {
-      Files.writeString(folder.resolve(file), file);
+      Files.writeString(directory.resolve(file), file);
     }
-    var jar = folder.resolve("quorate.jar");
-    AotCache.seal(jar, "quorate.aot");
-    if (!replaced.equals("nothing")) Files.writeString(folder.resolve(replaced), "another build");
+    var jar = directory.resolve("quorate.jar");
+    AotCache.writeChecksums(jar, "quorate.aot");
+    if (!replaced.equals("nothing"))
+      Files.writeString(directory.resolve(replaced), "another build");
     assertEquals(used, !NodeJvm.aotCache(jar).isEmpty());
   }
 }

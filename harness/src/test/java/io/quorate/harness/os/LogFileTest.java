@@ -32,7 +32,7 @@ class LogFileTest {
 
   @Test
   void reportsTheNodeAndQuotesTheError() throws Exception {
-    var error = line(Level.ERROR, "this node halts: its state is not the leader's");
+    var error = line(Level.ERROR, "halting: local state differs from the leader's");
     var log = log(line(Level.INFO, "n2 is up"), error, line(Level.WARN, "no majority"));
     assertEquals("n2 logged 1 errors: " + error, failureMessage(log, List.of()));
   }

@@ -1,0 +1,104 @@
+package io.quorate.bench.peers;
+
+import io.quorate.bench.peers.Result.Compared;
+import io.quorate.bench.peers.Result.Failed;
+import io.quorate.bench.peers.Result.NotOffered;
+import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.ProgressLog;
+import io.quorate.bench.turns.Row;
+import io.quorate.bench.turns.Store;
+import io.quorate.server.config.ReplicationMode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares one Quorate cluster with a series of other stores. Only Quorate and one other store run
+ * at a time, and they are measured alternately.
+ */
+final class PeerComparison implements AutoCloseable {
+  private final Options options;
+  private final ReplicationMode mode;
+  private final QuoratePeer quorate;
+  private final Map<String, String> versions;
+  private boolean started;
+
+  /** The runner used for the previous store, which tracks whether Quorate is warmed up. */
+  private @Nullable AlternatingRunner previousRunner;
+
+  /** Creates a comparison that records the version of each started store in {@code versions}. */
+  PeerComparison(Options options, ReplicationMode mode, Map<String, String> versions) {
+    this.options = options;
+    this.mode = mode;
+    this.quorate = new QuoratePeer(options.compilers(), mode);
+    this.versions = versions;
+  }
+
+  /**
+   * Measures all selected rows against {@code peer}. The stores keep their data in {@code
+   * directory}.
+   */
+  List<Result> compare(Peer peer, Path directory) throws IOException, InterruptedException {
+    // Some libraries load classes through the context class loader, which their threads inherit.
+    Thread.currentThread().setContextClassLoader(peer.getClass().getClassLoader());
+    try (peer) {
+      if (!peer.replicate(mode)) {
+        return options.rows().stream()
+            .<Result>map(row -> new NotOffered(peer.name(), mode, row))
+            .toList();
+      }
+      if (!started) start(quorate, directory);
+      started = true;
+      try {
+        start(peer, directory);
+      } catch (IOException | RuntimeException | AssertionError e) {
+        return failed(options, mode, peer.name(), "failed to start: " + e);
+      }
+      var results = new ArrayList<Result>();
+      var runner =
+          previousRunner == null
+              ? new AlternatingRunner(quorate, peer, options.durations())
+              : previousRunner.against(peer);
+      previousRunner = runner;
+      for (var row : options.rows()) results.add(compare(runner, peer, row));
+      return List.copyOf(results);
+    }
+  }
+
+  private void start(Store store, Path directory) throws IOException, InterruptedException {
+    AlternatingRunner.start(store, directory);
+    versions.put(store.name(), store.version());
+  }
+
+  /** Prints a prominent warning and returns a failed result for every row of the store. */
+  static List<Result> failed(Options options, ReplicationMode mode, String peer, String reason) {
+    ProgressLog.warn("SKIPPING %s: %s", peer, reason);
+    return options.rows().stream().<Result>map(row -> new Failed(peer, mode, row, reason)).toList();
+  }
+
+  private Result compare(AlternatingRunner runner, Peer peer, Row row) throws InterruptedException {
+    var meaning = peer.meaning(row);
+    if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
+    var term = quorate.term();
+    var measured = runner.measure(row);
+    var failure = measured.failure();
+    return failure == null
+        ? new Compared(
+            peer.name(),
+            mode,
+            row,
+            meaning.get(),
+            measured.first(),
+            measured.second(),
+            quorate.term() - term)
+        : new Failed(peer.name(), mode, row, failure);
+  }
+
+  @Override
+  public void close() {
+    quorate.close();
+  }
+}

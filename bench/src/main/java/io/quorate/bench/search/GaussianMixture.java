@@ -1,0 +1,75 @@
+package io.quorate.bench.search;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * Generates unit vectors that resemble real embeddings: clusters of very different sizes, each
+ * spread along a few directions, plus noise. The same seed produces the same vectors.
+ */
+final class GaussianMixture {
+  private static final int CLUSTERS = 400;
+  private static final int RANK = 32;
+  private static final double NOISE = 0.03;
+
+  private final Random random;
+  private final int dimension;
+  private final float[][] centers = new float[CLUSTERS][];
+  private final float[][][] directions = new float[CLUSTERS][RANK][];
+
+  GaussianMixture(long seed, int dimension) {
+    this.random = new Random(seed);
+    this.dimension = dimension;
+    for (var i = 0; i < CLUSTERS; i++) {
+      centers[i] = draw(1 / Math.sqrt(dimension));
+      for (var j = 0; j < RANK; j++) {
+        directions[i][j] = draw(1 / Math.sqrt((double) dimension * RANK));
+      }
+    }
+  }
+
+  private float[] draw(double scale) {
+    var vector = new float[dimension];
+    for (var i = 0; i < dimension; i++) {
+      vector[i] = (float) (scale * random.nextGaussian());
+    }
+    return vector;
+  }
+
+  List<float[]> next(int count) {
+    var vectors = new ArrayList<float[]>();
+    for (var i = 0; i < count; i++) {
+      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1; // Zipf
+      var vector = draw(NOISE);
+      add(vector, centers[cluster], 1);
+      for (var direction : directions[cluster]) {
+        add(vector, direction, random.nextGaussian());
+      }
+      vectors.add(normalized(vector));
+    }
+    return vectors;
+  }
+
+  private static void add(float[] sum, float[] vector, double factor) {
+    for (var i = 0; i < sum.length; i++) {
+      sum[i] += (float) (factor * vector[i]);
+    }
+  }
+
+  private static float[] normalized(float[] vector) {
+    var length = Math.sqrt(dot(vector, vector));
+    for (var i = 0; i < vector.length; i++) {
+      vector[i] = (float) (vector[i] / length);
+    }
+    return vector;
+  }
+
+  private static double dot(float[] one, float[] other) {
+    var sum = 0.0;
+    for (var i = 0; i < one.length; i++) {
+      sum += (double) one[i] * other[i];
+    }
+    return sum;
+  }
+}

@@ -1,0 +1,35 @@
+package io.quorate.bench.search;
+
+import java.util.List;
+
+/**
+ * A vector store under test, whose vectors are numbered from 0. Searches and inserts are
+ * thread-safe.
+ */
+interface VectorStore extends AutoCloseable {
+  String name();
+
+  /** Bulk-loads the vectors. The store may build its index afterward. */
+  void load(List<float[]> vectors) throws Exception;
+
+  /** Returns the numbers of the {@link Corpus#K} nearest vectors. */
+  List<Integer> nearest(float[] vector) throws Exception;
+
+  /**
+   * Inserts a vector into a second indexed collection, and blocks until the insert is acknowledged.
+   */
+  void insert(int number, float[] vector) throws Exception;
+
+  /** Returns all server processes of the store. */
+  List<ProcessHandle> processes();
+
+  /** Returns the total CPU time that the servers have used so far, in nanoseconds. */
+  default long cpuNanos() {
+    return processes().stream()
+        .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos())
+        .sum();
+  }
+
+  @Override
+  void close();
+}

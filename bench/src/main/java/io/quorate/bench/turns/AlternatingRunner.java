@@ -1,0 +1,136 @@
+package io.quorate.bench.turns;
+
+import io.quorate.harness.load.OperationKind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Measures two running stores in alternating rounds. */
+public final class AlternatingRunner {
+  /** The maximum warm-up in seconds for a store where only the Java client needs warming up. */
+  private static final int CLIENT_WARM_UP_SECONDS = 45;
+
+  private final Store first;
+  private final Store second;
+  private final Durations durations;
+  private final Set<OperationKind> warm = EnumSet.noneOf(OperationKind.class);
+  private final Set<OperationKind> firstIsWarm;
+
+  /**
+   * The number and duration of the measurements.
+   *
+   * @param rounds the number of rounds per row and store
+   * @param seconds the duration of one round
+   * @param warmUp the seconds of warm-up load before a store's first put row and before its first
+   *     get row
+   */
+  public record Durations(int rounds, int seconds, int warmUp) {}
+
+  /** Creates a runner for two stores that were started with {@link #start}. */
+  public AlternatingRunner(Store first, Store second, Durations durations) {
+    this(first, second, durations, EnumSet.noneOf(OperationKind.class));
+  }
+
+  private AlternatingRunner(
+      Store first, Store second, Durations durations, Set<OperationKind> firstIsWarm) {
+    this.firstIsWarm = firstIsWarm;
+    this.first = first;
+    this.second = second;
+    this.durations = durations;
+  }
+
+  /**
+   * Returns a runner that compares the same first store with {@code other}, without repeating the
+   * first store's warm-up.
+   */
+  public AlternatingRunner against(Store other) {
+    return new AlternatingRunner(first, other, durations, firstIsWarm);
+  }
+
+  /**
+   * Starts a store in a subdirectory of {@code directory} named after it, and preloads its keys.
+   */
+  public static void start(Store store, Path directory) throws IOException, InterruptedException {
+    store.start(directory.resolve(store.name()));
+    try (var driver = store.loadDriver(Row.PUT_256)) {
+      driver.fill();
+    }
+    ProgressLog.line("%s %s is running and preloaded", store.name(), store.version());
+  }
+
+  /** Measures a row. If a round fails, prints a warning and returns the rounds completed so far. */
+  public RowMeasurement measure(Row row) throws InterruptedException {
+    var firstRounds = new ArrayList<Round>();
+    var secondRounds = new ArrayList<Round>();
+    return new RowMeasurement(
+        row, firstRounds, secondRounds, tryMeasure(row, firstRounds, secondRounds));
+  }
+
+  private @Nullable String tryMeasure(Row row, List<Round> firstRounds, List<Round> secondRounds)
+      throws InterruptedException {
+    try {
+      requireAlive();
+      measure(row, firstRounds, secondRounds);
+      return null;
+    } catch (IOException | RuntimeException | AssertionError e) {
+      ProgressLog.warn("SKIPPING %s for %s and %s: %s", row, first.name(), second.name(), e);
+      return e.toString();
+    }
+  }
+
+  private void measure(Row row, List<Round> firstRounds, List<Round> secondRounds)
+      throws IOException, InterruptedException {
+    try (var firstDriver = first.loadDriver(row);
+        var secondDriver = second.loadDriver(row)) {
+      warmUp(row, firstDriver, secondDriver);
+      for (var number = 1; number <= durations.rounds(); number++) {
+        firstRounds.add(measure(first, second, firstDriver, number));
+        secondRounds.add(measure(second, first, secondDriver, number));
+        ProgressLog.line(
+            "%s, round %d of %d: %s %,.0f/s, %s %,.0f/s",
+            row,
+            number,
+            durations.rounds(),
+            first.name(),
+            firstRounds.getLast().opsPerSecond(),
+            second.name(),
+            secondRounds.getLast().opsPerSecond());
+      }
+    }
+  }
+
+  /**
+   * Warms up both stores before the first put row and the first get row, so that the code is
+   * JIT-compiled.
+   */
+  private void warmUp(Row row, LoadDriver firstDriver, LoadDriver secondDriver)
+      throws IOException, InterruptedException {
+    if (!warm.add(row.work().kind()) || durations.warmUp() == 0) return;
+    if (firstIsWarm.add(row.work().kind())) warmUp(row, firstDriver, first, second);
+    warmUp(row, secondDriver, second, first);
+  }
+
+  private void warmUp(Row row, LoadDriver driver, Store store, Store waiting)
+      throws IOException, InterruptedException {
+    var seconds =
+        Math.min(
+            durations.warmUp(), store.isJitCompiled() ? Integer.MAX_VALUE : CLIENT_WARM_UP_SECONDS);
+    ProgressLog.line("warm-up of %s, %s: %d s", row, store.name(), seconds);
+    var _ = driver.measure(0, seconds, store.processes(), waiting.processes());
+  }
+
+  private Round measure(Store measured, Store waiting, LoadDriver driver, int number)
+      throws IOException, InterruptedException {
+    requireAlive();
+    return driver.measure(number, durations.seconds(), measured.processes(), waiting.processes());
+  }
+
+  private void requireAlive() {
+    first.requireAlive();
+    second.requireAlive();
+  }
+}

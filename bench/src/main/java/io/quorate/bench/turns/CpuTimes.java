@@ -1,0 +1,82 @@
+package io.quorate.bench.turns;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * User plus system CPU time in nanoseconds, either cumulative or over an interval. The kernel
+ * counts it in ticks of 10 ms.
+ *
+ * @param servers the CPU time of the nodes of the store being measured
+ * @param client the CPU time of this process
+ * @param idleStore the CPU time of the nodes of the idle store
+ * @param machine the CPU time of the whole machine, including interrupts
+ */
+record CpuTimes(long servers, long client, long idleStore, long machine) {
+  private static final long TICK_NANOS = 10_000_000;
+
+  static CpuTimes now(List<ProcessHandle> measured, List<ProcessHandle> waiting) {
+    var client = ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
+    return new CpuTimes(of(measured), client, of(waiting), machineNanos());
+  }
+
+  CpuTimes since(CpuTimes before) {
+    return new CpuTimes(
+        servers - before.servers,
+        client - before.client,
+        idleStore - before.idleStore,
+        machine - before.machine);
+  }
+
+  /** Returns the CPU time of kernel threads, interrupts and unrelated processes. */
+  long rest() {
+    return machine - servers - client - idleStore;
+  }
+
+  /**
+   * Returns the CPU time of the processes and their descendants, including descendants that have
+   * exited.
+   */
+  private static long of(List<ProcessHandle> processes) {
+    var nanos = 0L;
+    for (var process : processes) {
+      nanos += process.descendants().mapToLong(CpuTimes::nanos).sum();
+      nanos += nanos(process);
+      if (!process.isAlive()) {
+        throw new IllegalStateException(process.pid() + " is no longer running");
+      }
+    }
+    return nanos;
+  }
+
+  /**
+   * Returns the CPU time of a process, or 0 if it has exited, in which case its parent accounts for
+   * the time.
+   */
+  private static long nanos(ProcessHandle process) {
+    try {
+      // The fields after "PID (NAME)" are utime, stime, cutime and cstime; see proc(5).
+      var text = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
+      return ticks(text.substring(text.lastIndexOf(')')), List.of(12, 13, 14, 15)) * TICK_NANOS;
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
+  private static long ticks(String text, List<Integer> fields) {
+    var columns = text.split("\\s+", -1);
+    return fields.stream().mapToLong(field -> Long.parseLong(columns[field])).sum();
+  }
+
+  private static long machineNanos() {
+    try {
+      // cpu USER NICE SYSTEM IDLE IOWAIT IRQ SOFTIRQ …
+      return ticks(Files.readString(Path.of("/proc/stat")), List.of(1, 2, 3, 6, 7)) * TICK_NANOS;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

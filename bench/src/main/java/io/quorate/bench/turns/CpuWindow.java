@@ -1,0 +1,39 @@
+package io.quorate.bench.turns;
+
+import io.quorate.harness.load.SecondSample;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Samples CPU times at the start and end of the measured part of a load run. */
+final class CpuWindow implements Consumer<SecondSample> {
+  private final List<ProcessHandle> measured;
+  private final List<ProcessHandle> waiting;
+  private final int first;
+  private final int last;
+  private @Nullable CpuTimes begin;
+  private @Nullable CpuTimes end;
+
+  /** Creates a window from the end of second {@code first} to the end of second {@code last}. */
+  CpuWindow(List<ProcessHandle> measured, List<ProcessHandle> waiting, int first, int last) {
+    this.measured = measured;
+    this.waiting = waiting;
+    this.first = first;
+    this.last = last;
+  }
+
+  @Override
+  public void accept(SecondSample second) {
+    if (second.number() == first) begin = CpuTimes.now(measured, waiting);
+    if (second.number() == last) end = CpuTimes.now(measured, waiting);
+  }
+
+  /** Returns the CPU time used within the window. The run must have completed. */
+  CpuTimes used() {
+    var before = begin;
+    var after = end;
+    if (before == null || after == null)
+      throw new IllegalStateException("the run ended before the measurement did");
+    return after.since(before);
+  }
+}

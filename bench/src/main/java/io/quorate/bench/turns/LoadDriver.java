@@ -1,0 +1,24 @@
+package io.quorate.bench.turns;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Generates the load of one benchmark row against a store. */
+public interface LoadDriver extends AutoCloseable {
+  /** Preloads all keys, so that gets find a value and puts overwrite one. */
+  void fill() throws IOException, InterruptedException;
+
+  /**
+   * Runs and measures one round of load.
+   *
+   * @param number the round number, which seeds the choice of keys so that both stores get the same
+   *     keys
+   * @param nodes the processes of the store being measured
+   * @param waiting the processes of the idle store
+   */
+  Round measure(int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
+      throws IOException, InterruptedException;
+
+  @Override
+  void close() throws IOException;
+}

@@ -1,0 +1,156 @@
+package io.quorate.chaos.nemesis;
+
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.LoopDisk;
+import io.quorate.chaos.nemesis.Nemesis.Healer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Nemeses that inject disk faults. Each node runs on its own loop disk. */
+final class DiskNemeses {
+  /** The errors that Quorate and the Ratis log report when a node cannot write to its disk. */
+  private static final List<String> WRITE_ERRORS =
+      List.of(
+          "ERROR RatisGroup the log cannot be written: ",
+          "ERROR RatisGroup entry .* could not be applied: ",
+          "ERROR RaftLog \\S+: Failed to (write log entry|append) ",
+          "ERROR RaftLog Failed to close ",
+          "ERROR SegmentedRaftLogWorker \\S+ hit exception",
+          "ERROR SegmentedRaftLogWorker Failed to add IO task ",
+          "ERROR SegmentedRaftLogOutputStream Failed to flush ");
+
+  private static final List<String> DISK_FULL_ERRORS =
+      concat(
+          WRITE_ERRORS,
+          "ERROR DivisionSupervisor no space left \\(.*\\); stopping the local Raft member");
+
+  /**
+   * The errors expected after a power cut. Before the node is killed, it may still try to vote or
+   * to reopen its Raft division.
+   */
+  private static final List<String> POWER_CUT_ERRORS =
+      concat(
+          WRITE_ERRORS,
+          "ERROR LeaderElection .*: Failed, state=",
+          "ERROR LifeCycle .* has failed \\(.* -> EXCEPTION\\)",
+          "ERROR RaftStorageDirectory Failed to acquire lock on ",
+          "ERROR RaftStorage Failed writing configuration to file:");
+
+  /** The duration of a disk stall, which is longer than an election timeout. */
+  private static final Duration STALL = Duration.ofSeconds(4);
+
+  /**
+   * The throttled write rate. It allows a few appends per second, since each append writes one
+   * block of the log.
+   */
+  private static final long SLOW_BYTES_PER_SECOND = 64 << 10;
+
+  private DiskNemeses() {}
+
+  static List<Nemesis> all() {
+    return List.of(
+        of("disk-full", FaultImpact.ONE, DiskNemeses::full).withExpectedErrors(DISK_FULL_ERRORS),
+        // The followers do not replace a leader with a stalled disk, so writes stop until the disk
+        // recovers.
+        of("disk-stalled", FaultImpact.ALL, DiskNemeses::stalled),
+        of("disk-hangs", FaultImpact.ONE, DiskNemeses::hangs),
+        Nemesis.of("disk-slow", FaultMechanism.SLOW_DISK, FaultImpact.ONE, DiskNemeses::slow)
+            .gradual(),
+        of(
+                "power-cut",
+                FaultImpact.ONE,
+                context -> powerCut(context, List.of(context.reserveLeader())))
+            .withExpectedErrors(POWER_CUT_ERRORS),
+        of(
+                "power-cut-of-all",
+                FaultImpact.ALL,
+                context -> powerCut(context, context.cluster().nodes()))
+            .withExpectedErrors(POWER_CUT_ERRORS));
+  }
+
+  private static List<String> concat(List<String> base, String... more) {
+    return Stream.concat(base.stream(), Stream.of(more)).toList();
+  }
+
+  private static Nemesis of(String name, FaultImpact impact, Nemesis.Injector strike) {
+    return Nemesis.of(name, FaultMechanism.DISK, impact, strike);
+  }
+
+  private static LoopDisk disk(NemesisContext context, ClusterNode node) {
+    return Objects.requireNonNull(context.disks().get(node));
+  }
+
+  /**
+   * Fills the leader's disk and waits for a new leader. A leader with a full disk must step down.
+   */
+  private static Healer full(NemesisContext context) throws Exception {
+    var victim = context.reserveLeader();
+    disk(context, victim).fill();
+    try {
+      context.awaitOtherLeader(victim);
+    } catch (AssertionError e) {
+      disk(context, victim).free();
+      throw e;
+    }
+    return () -> {
+      disk(context, victim).free();
+      context.release(victim);
+    };
+  }
+
+  private static Healer stalled(NemesisContext context) throws Exception {
+    var victim = context.reserveLeader();
+    disk(context, victim).freeze();
+    Thread.sleep(STALL);
+    return () -> {
+      disk(context, victim).thaw();
+      context.release(victim);
+    };
+  }
+
+  /** Throttles the leader's disk. The node may or may not remain the leader. */
+  private static Healer slow(NemesisContext context) {
+    var victim = context.reserveLeader();
+    disk(context, victim).slowDown(victim.pid(), SLOW_BYTES_PER_SECOND);
+    return () -> {
+      disk(context, victim).speedUp();
+      context.release(victim);
+    };
+  }
+
+  /**
+   * Freezes the leader's disk and waits until the leader steps down and another node is elected.
+   */
+  private static Healer hangs(NemesisContext context) {
+    var victim = context.reserveLeader();
+    disk(context, victim).freeze();
+    try {
+      context.awaitOtherLeader(victim);
+    } catch (AssertionError e) {
+      disk(context, victim).thaw();
+      throw e;
+    }
+    return () -> {
+      disk(context, victim).thaw();
+      context.release(victim);
+    };
+  }
+
+  /**
+   * Discards all data that was not fsynced and kills the nodes. Healing restarts them on the data
+   * that survived.
+   */
+  private static Healer powerCut(NemesisContext context, List<ClusterNode> victims) {
+    victims.forEach(victim -> disk(context, victim).cutPower());
+    victims.forEach(ClusterNode::kill);
+    return () -> {
+      for (var victim : victims) {
+        disk(context, victim).restorePower();
+        victim.start();
+        context.release(victim);
+      }
+    };
+  }
+}

@@ -1,0 +1,115 @@
+package io.quorate.chaos.nemesis;
+
+import io.quorate.chaos.Await;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.PartialTransfer;
+import io.quorate.chaos.load.Load;
+import io.quorate.chaos.nemesis.Nemesis.Healer;
+import java.time.Duration;
+import java.util.List;
+
+/** Nemeses that interrupt a node while it receives a full sync. */
+final class FullSyncNemeses {
+  private static final int INTERRUPTIONS = 3;
+  private static final int MAX_ATTEMPTS = 9;
+  private static final int MAX_RECEIVING_MS = 2_000;
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /**
+   * The amount of data to write first. It exceeds the log retention of a scenario's nodes, and
+   * takes eight seconds to transfer at a scenario's rate limit.
+   */
+  private static final int STATE_BYTES = 16 << 20;
+
+  private static final int VALUE_BYTES = 32 << 10;
+  private static final int WRITERS = 4;
+
+  private FullSyncNemeses() {}
+
+  static List<Nemesis> all() {
+    return List.of(
+        Nemesis.of(
+            "interrupted-transfer",
+            FaultMechanism.PROCESS,
+            FaultImpact.ONE_WITH_DATA_LOSS,
+            FullSyncNemeses::interrupt));
+  }
+
+  /**
+   * Wipes a follower and kills it repeatedly at random points during its full sync. The journal
+   * records the progress at each kill, because a run that interrupted no transfer has tested
+   * nothing.
+   */
+  private static Healer interrupt(NemesisContext context) throws Exception {
+    growState(context.cluster());
+    var victim = context.reserveFollower();
+    victim.kill();
+    victim.wipe();
+    var interruptions = 0;
+    var previousBytes = 0L;
+    for (var attempt = 0; attempt < MAX_ATTEMPTS && interruptions < INTERRUPTIONS; attempt++) {
+      victim.start();
+      awaitProgress(context.cluster(), victim, previousBytes);
+      Thread.sleep(context.random().nextInt(MAX_RECEIVING_MS));
+      victim.kill();
+      var receivedBytes = PartialTransfer.bytes(victim);
+      if (receivedBytes > previousBytes) {
+        interruptions++;
+        previousBytes = receivedBytes;
+        context
+            .journal()
+            .accept(
+                "interrupted the full sync of %s after %,d bytes".formatted(victim, receivedBytes));
+      } else {
+        victim.wipe();
+        previousBytes = 0;
+        context
+            .journal()
+            .accept("killed %s while no full sync was in progress; retrying".formatted(victim));
+      }
+    }
+    if (interruptions < INTERRUPTIONS) {
+      context
+          .journal()
+          .accept(
+              "NOT SHOWN: interrupted only %d of %d full syncs"
+                  .formatted(interruptions, INTERRUPTIONS));
+    }
+    return () -> {
+      victim.start();
+      context.release(victim);
+    };
+  }
+
+  /**
+   * Writes until an empty node cannot catch up from the leader's log, and the state is large enough
+   * that its full sync can be interrupted.
+   */
+  private static void growState(Cluster cluster) {
+    try (var load = Load.start(cluster.client(), WRITERS, VALUE_BYTES)) {
+      Await.until(
+          "the state is large enough and the leader has purged its log",
+          TIMEOUT,
+          () ->
+              load.ledger().acknowledgedCount() >= STATE_BYTES / VALUE_BYTES
+                  && cluster.status(cluster.leader()).logStartIndex() > 0,
+          () -> load.ledger() + "; " + cluster.describe());
+    }
+  }
+
+  /** Blocks until the node has received more than {@code bytes} bytes, or the complete state. */
+  private static void awaitProgress(Cluster cluster, ClusterNode node, long bytes) {
+    Await.until(
+        node + " is receiving or has received the state",
+        TIMEOUT,
+        () -> {
+          var status = cluster.status().get(node);
+          return status != null
+              && (status.bytesReceived() > bytes
+                  || status.fullSyncs() > 0
+                  || status.appliedIndex() > 0);
+        },
+        cluster::describe);
+  }
+}

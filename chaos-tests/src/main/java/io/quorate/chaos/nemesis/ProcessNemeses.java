@@ -1,0 +1,187 @@
+package io.quorate.chaos.nemesis;
+
+import static io.quorate.chaos.nemesis.FaultMechanism.PROCESS;
+
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.Damage;
+import io.quorate.chaos.fault.ResourceLimit;
+import io.quorate.chaos.nemesis.Nemesis.Healer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Nemeses that kill, pause or starve processes, and that corrupt or wipe the files of killed nodes.
+ */
+final class ProcessNemeses {
+  private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
+  private static final Duration STARVATION_DURATION = Duration.ofSeconds(4);
+
+  private ProcessNemeses() {}
+
+  static List<Nemesis> all() {
+    return List.of(
+        Nemesis.of(
+            "kill-leader",
+            PROCESS,
+            FaultImpact.ONE,
+            context -> kill(context, context.reserveLeader())),
+        Nemesis.of(
+            "kill-and-restart-at-once",
+            PROCESS,
+            FaultImpact.ONE,
+            ProcessNemeses::restartImmediately),
+        Nemesis.of(
+            "kill-follower",
+            PROCESS,
+            FaultImpact.ONE,
+            context -> kill(context, context.reserveFollower())),
+        Nemesis.of("kill-all", PROCESS, FaultImpact.ALL, ProcessNemeses::killAll),
+        Nemesis.of("pause-leader", PROCESS, FaultImpact.ONE, ProcessNemeses::pauseLeader),
+        Nemesis.of("pause-follower", PROCESS, FaultImpact.ONE, ProcessNemeses::pauseFollower)
+            .gradual(),
+        Nemesis.of(
+            "starved-leader", FaultMechanism.CPU, FaultImpact.ALL, ProcessNemeses::starveLeader),
+        Nemesis.of("rolling-restart", PROCESS, FaultImpact.ONE, ProcessNemeses::restartAll),
+        Nemesis.of(
+            "torn-log-tail",
+            PROCESS,
+            FaultImpact.ONE,
+            context -> killAndModifyLog(context, Damage::tearTail)),
+        Nemesis.of(
+            "corrupted-log-tail",
+            PROCESS,
+            FaultImpact.ONE_WITH_DATA_LOSS,
+            ProcessNemeses::corruptTail),
+        Nemesis.of(
+            "wipe-and-rejoin", PROCESS, FaultImpact.ONE_WITH_DATA_LOSS, ProcessNemeses::wipe),
+        Nemesis.of(
+            "wipe-while-another-lags",
+            PROCESS,
+            new FaultImpact(2, 1, false),
+            ProcessNemeses::wipeWhileAnotherLags));
+  }
+
+  private static Healer kill(NemesisContext context, ClusterNode victim) {
+    victim.kill();
+    return () -> start(context, victim);
+  }
+
+  /**
+   * Kills the leader and restarts it immediately at the same address, as a process supervisor
+   * would.
+   */
+  private static Healer restartImmediately(NemesisContext context) {
+    var victim = context.reserveLeader();
+    victim.kill();
+    start(context, victim);
+    return () -> {};
+  }
+
+  private static void start(NemesisContext context, ClusterNode victim) {
+    victim.start();
+    context.release(victim);
+  }
+
+  private static Healer killAll(NemesisContext context) {
+    var nodes = context.cluster().nodes();
+    nodes.forEach(ClusterNode::kill);
+    return () -> nodes.forEach(ClusterNode::start);
+  }
+
+  /** Pauses the leader until a new one is elected, so that it resumes as a stale leader. */
+  private static Healer pauseLeader(NemesisContext context) {
+    var victim = context.reserveLeader();
+    var healer = pause(context, victim);
+    try {
+      context.awaitOtherLeader(victim);
+    } catch (AssertionError e) {
+      victim.resume();
+      throw e;
+    }
+    return healer;
+  }
+
+  private static Healer pauseFollower(NemesisContext context) {
+    return pause(context, context.reserveFollower());
+  }
+
+  private static Healer pause(NemesisContext context, ClusterNode victim) {
+    victim.pause();
+    return () -> {
+      victim.resume();
+      context.release(victim);
+    };
+  }
+
+  /**
+   * Limits the leader to 5% of a CPU. The leader is slow at everything, but remains responsive
+   * enough that the followers do not replace it.
+   */
+  private static Healer starveLeader(NemesisContext context) throws Exception {
+    var victim = context.reserveLeader();
+    try (var group = new ResourceLimit("cpu")) {
+      group.limit(victim.pid(), "cpu.cfs_quota_us", "5000"); // microseconds per 100 ms
+      Thread.sleep(STARVATION_DURATION);
+    }
+    return () -> context.release(victim);
+  }
+
+  private static Healer restartAll(NemesisContext context) {
+    var cluster = context.cluster();
+    for (var node : cluster.nodes()) {
+      node.terminate();
+      node.start();
+      cluster.awaitAllServing();
+    }
+    return () -> {};
+  }
+
+  /** Kills a node and modifies its newest log segment to simulate the effects of a crash. */
+  private static Healer killAndModifyLog(NemesisContext context, FileChange change)
+      throws Exception {
+    var victim = context.reserveAny();
+    victim.kill();
+    change.apply(victim.data().resolve("groups"), OPEN_SEGMENT);
+    return () -> start(context, victim);
+  }
+
+  @FunctionalInterface
+  private interface FileChange {
+    Path apply(Path directory, Pattern name) throws Exception;
+  }
+
+  /** Flips a bit in an entry that the node has acknowledged, which it must then fetch again. */
+  private static Healer corruptTail(NemesisContext context) throws Exception {
+    var victim = context.reserveFollower();
+    victim.kill();
+    Damage.flipWritten(victim.data().resolve("groups"), OPEN_SEGMENT);
+    return () -> start(context, victim);
+  }
+
+  private static Healer wipe(NemesisContext context) {
+    var victim = context.reserveFollower();
+    victim.kill();
+    victim.wipe();
+    return () -> start(context, victim);
+  }
+
+  /**
+   * Wipes one follower while another is paused. The wiped node must not give the lagging node a
+   * majority, because only the third node has all committed entries.
+   */
+  private static Healer wipeWhileAnotherLags(NemesisContext context) {
+    var lagging = context.reserveFollower();
+    lagging.pause();
+    var wiped = context.reserveFollower();
+    wiped.kill();
+    wiped.wipe();
+    wiped.start();
+    return () -> {
+      lagging.resume();
+      context.release(lagging);
+      context.release(wiped);
+    };
+  }
+}

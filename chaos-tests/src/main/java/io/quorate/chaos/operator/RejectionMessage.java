@@ -1,0 +1,42 @@
+package io.quorate.chaos.operator;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * The output of a node that declined to start or of a command that failed, with a check that an
+ * operator can act on it.
+ */
+record RejectionMessage(String source, List<String> lines) {
+  /**
+   * Matches a reference to something that the operator can locate: a setting, option, directory,
+   * port or node.
+   */
+  private static final Pattern SUBJECT =
+      Pattern.compile(
+          "\\b(cluster|members|preset|insecure|[a-z]+\\.[a-z_]+)\\b|--[a-z]|/[\\w.-]+/|:\\d{4,5}\\b"
+              + "|<[A-Z]+>|\\bn\\d\\b");
+
+  /** Matches wording that suggests a remedy or states what was expected. */
+  private static final Pattern REMEDY =
+      Pattern.compile(
+          "\\b(add|choose|correct|delete|did you mean|expected|free|give|is listed twice|mount|must"
+              + "|needs|put back|remove|restore|set|start|stop|use|waiting for|waits)\\b",
+          Pattern.CASE_INSENSITIVE);
+
+  RejectionMessage {
+    lines = List.copyOf(lines);
+  }
+
+  /** Returns the reasons why the message is not actionable, or an empty list if it is. */
+  List<String> violations() {
+    var text = String.join("\n", lines);
+    if (lines.stream().anyMatch(line -> line.startsWith("\tat "))) {
+      return List.of(source + " failed with a stack trace:\n" + text);
+    }
+    if (!SUBJECT.matcher(text).find() || !REMEDY.matcher(text).find()) {
+      return List.of(source + " failed without naming the problem and a remedy:\n" + text);
+    }
+    return List.of();
+  }
+}

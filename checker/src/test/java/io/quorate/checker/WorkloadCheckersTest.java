@@ -1,0 +1,146 @@
+package io.quorate.checker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.checker.history.Outcome;
+import io.quorate.history.OperationKind;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the counter, bank, lock, scan and change feed checkers with valid histories and with each
+ * kind of violation.
+ */
+class WorkloadCheckersTest {
+  private static void assertKinds(Checker checker, HistoryBuilder ops, String... kinds) {
+    var report = checker.check(ops.history());
+    assertEquals(List.of(kinds), HistoryBuilder.kinds(report), report::toString);
+    assertEquals(List.of(), report.unknowns());
+  }
+
+  private static HistoryBuilder add(
+      HistoryBuilder ops, long from, long to, long amount, Outcome outcome) {
+    return ops.add(OperationKind.ADD, amount, amount, outcome, from, to);
+  }
+
+  @Test
+  void boundsACounterByAcknowledgedAndInvokedAdds() {
+    var checker = new Counters(InitialState.ABSENT);
+    var ops =
+        add(add(new HistoryBuilder(), 0, 1, 5, Outcome.OK), 2, Long.MAX_VALUE, 2, Outcome.INFO);
+    add(add(ops, 2, 3, 100, Outcome.FAIL), 6, 7, -1, Outcome.OK);
+    assertKinds(checker, ops.read(4, 5, 7L).read(4, 5, 5L).read(8, 9, 6L).read(8, 9, 4L));
+    assertKinds(checker, ops.read(8, 9, 3L), "lost-write");
+    assertKinds(checker, ops.read(8, 9, 7L), "duplicate-application", "lost-write");
+  }
+
+  @Test
+  void reportsUnknownForACounterWithUnknownInitialValue() {
+    var ops = add(new HistoryBuilder(), 0, 1, 5, Outcome.OK).read(2, 3, 7L);
+    assertEquals(1, new Counters(InitialState.UNKNOWN).check(ops.history()).unknowns().size());
+  }
+
+  private static HistoryBuilder balances(
+      HistoryBuilder ops, long from, Map<String, Long> balances) {
+    return ops.on(null, OperationKind.BALANCES, null, balances, Outcome.OK, from, from + 1);
+  }
+
+  @Test
+  void detectsAChangedBankTotal() {
+    var ops =
+        balances(
+            balances(new HistoryBuilder(), 0, Map.of("a", 5L, "b", 5L)),
+            2,
+            Map.of("a", 3L, "b", 7L));
+    assertKinds(new BankTotals(), ops);
+    assertKinds(new BankTotals(), balances(ops, 4, Map.of("a", 3L, "b", 5L)), "bank-total");
+  }
+
+  private static HistoryBuilder acquire(HistoryBuilder ops, long from, long to, long fence) {
+    return ops.add(OperationKind.ACQUIRE, null, fence, Outcome.OK, from, to);
+  }
+
+  @Test
+  void detectsTwoLockHolders() {
+    var ops = acquire(new HistoryBuilder(), 0, 1, 1).fenced(1L, 50L);
+    assertKinds(new LeaseExclusion(), acquire(ops, 40, 51, 2).fenced(2L, 80L));
+    assertKinds(new LeaseExclusion(), acquire(ops, 60, 61, 3), "mutual-exclusion");
+  }
+
+  @Test
+  void doesNotTreatAGrantReceivedAfterExpiryAsHeld() {
+    var ops =
+        acquire(acquire(new HistoryBuilder(), 60, 70, 2).fenced(2L, 90L), 10, 80, 1)
+            .fenced(1L, 50L);
+    assertKinds(new LeaseExclusion(), ops);
+    assertKinds(new LeaseExclusion(), acquire(ops, 75, 85, 3).fenced(3L, 84L), "mutual-exclusion");
+  }
+
+  @Test
+  void requiresIncreasingFencingTokens() {
+    assertKinds(
+        new LeaseExclusion(),
+        acquire(acquire(new HistoryBuilder(), 0, 1, 2), 2, 3, 1),
+        "fence-order");
+    assertKinds(
+        new LeaseExclusion(),
+        acquire(acquire(new HistoryBuilder(), 0, 1, 2), 2, 3, 2),
+        "fence-reused");
+  }
+
+  @Test
+  void detectsAWriteWithAStaleFencingToken() {
+    var ops =
+        new HistoryBuilder().write(0, 1, "a").fenced(1L, null).write(2, 3, "b").fenced(2L, null);
+    assertKinds(new LeaseExclusion(), ops);
+    assertKinds(new LeaseExclusion(), ops.write(4, 5, "c").fenced(1L, null), "fenced-write");
+  }
+
+  private static HistoryBuilder page(HistoryBuilder ops, long from, long index, String... keys) {
+    return ops.on(null, OperationKind.SCAN, null, List.of(keys), Outcome.OK, from, from + 1)
+        .page("s", index);
+  }
+
+  @Test
+  void requiresOrderedScanPagesFromOneSnapshot() {
+    assertKinds(new ScanPages(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "c"));
+    assertKinds(
+        new ScanPages(),
+        page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 8, "c"),
+        "scan-not-pinned");
+    assertKinds(
+        new ScanPages(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "b"), "scan-order");
+  }
+
+  private static HistoryBuilder feed(HistoryBuilder ops, String session, long... numbers) {
+    var changes = new ArrayList<Object>();
+    Arrays.stream(numbers).forEach(each -> changes.add(List.of(each / 10, each % 10)));
+    var from = ops.list().size() * 10L;
+    return ops.on(null, OperationKind.FEED, null, changes, Outcome.OK, from, from + 1)
+        .session(session, "linearizable");
+  }
+
+  @Test
+  void detectsDuplicateAndReorderedChanges() {
+    assertKinds(new ChangeFeeds(), feed(feed(new HistoryBuilder(), "a", 10, 11, 30), "a", 31, 50));
+    assertKinds(
+        new ChangeFeeds(),
+        feed(feed(new HistoryBuilder(), "a", 10, 11), "a", 11),
+        "feed-duplicate");
+    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 30, 10), "feed-order");
+  }
+
+  @Test
+  void detectsFeedGaps() {
+    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 10, 12), "feed-gap");
+    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 10, 31), "feed-gap");
+    assertKinds(
+        new ChangeFeeds(),
+        feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 10, 30),
+        "feed-gap");
+    assertKinds(new ChangeFeeds(), feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 20));
+  }
+}
