@@ -22,6 +22,6 @@
   <logger name="org.apache.ratis.grpc.server" level="ERROR"/>
   <!-- Ratis logs a stack trace whenever a peer stops. DivisionSupervisor reports permanent failures. -->
   <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
-  <!-- RatisGroup already logs entries that fail to apply. This logger would repeat that with a stack trace. -->
+  <!-- StateMachineCallbacks already logs entries that fail to apply. This logger would repeat that with a stack trace. -->
   <logger name="org.apache.ratis.server.impl.StateMachineUpdater" level="OFF"/>
 </configuration>

@@ -59,8 +59,8 @@ class UnwritableDirectoryIT {
         .preset("lan")
         .set("state.flush_interval", "1s")
         .allowErrors(
-            "ERROR RatisGroup the log cannot be written: ",
-            "ERROR RatisGroup entry .* could not be applied: ",
+            "ERROR StateMachineCallbacks the log cannot be written: ",
+            "ERROR StateMachineCallbacks entry .* could not be applied: ",
             "ERROR RaftLog ",
             "ERROR SegmentedRaftLog",
             "ERROR LeaderElection .*: Failed, state=",

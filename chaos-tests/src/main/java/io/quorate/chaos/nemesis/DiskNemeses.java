@@ -13,8 +13,8 @@ final class DiskNemeses {
   /** The errors that Quorate and the Ratis log report when a node cannot write to its disk. */
   private static final List<String> WRITE_ERRORS =
       List.of(
-          "ERROR RatisGroup the log cannot be written: ",
-          "ERROR RatisGroup entry .* could not be applied: ",
+          "ERROR StateMachineCallbacks the log cannot be written: ",
+          "ERROR StateMachineCallbacks entry .* could not be applied: ",
           "ERROR RaftLog \\S+: Failed to (write log entry|append) ",
           "ERROR RaftLog Failed to close ",
           "ERROR SegmentedRaftLogWorker \\S+ hit exception",

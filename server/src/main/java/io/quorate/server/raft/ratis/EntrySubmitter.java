@@ -1,0 +1,98 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.Entry;
+import io.quorate.command.TermIndex;
+import io.quorate.ratis.Submission;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.ratis.workaround.FollowerLog;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Submits proposed entries to Ratis on the caller's thread, and tracks the entries that were
+ * acknowledged before they committed. Thread-safe.
+ */
+final class EntrySubmitter {
+  private final Consensus group;
+  private final RaftDivision division;
+  private final LeaderReadiness readiness;
+  private final EpochGate epochGate;
+  private final DiskFence fence;
+  private final PendingEntries pending;
+
+  /** The position of the last entry that was acknowledged before it was committed. */
+  private volatile TermIndex lastTentative = TermIndex.NONE;
+
+  EntrySubmitter(Consensus group, RaftDivision division, LeaderReadiness readiness, EpochGate epochGate, DiskFence fence, PendingEntries pending) {
+    this.group = group;
+    this.division = division;
+    this.readiness = readiness;
+    this.epochGate = epochGate;
+    this.fence = fence;
+    this.pending = pending;
+  }
+
+  /**
+   * Appends an entry if this node is a ready leader.
+   *
+   * @param onDisk the callback that acknowledges the entry before it commits, or null if there is none
+   */
+  CompletableFuture<CommittedEntry> submit(
+      Entry entry, @Nullable Consumer<TermIndex> onDisk) {
+    Leadership now = readiness.leadership();
+    if (!now.isLeader()) {
+      return CompletableFuture.failedFuture(
+          RequestException.notLeader(group.leaderAddress(), "this node is not the leader"));
+    }
+    if (!now.ready()) {
+      return CompletableFuture.failedFuture(
+          RequestException.unavailable(readiness.notReadyReason(now.term())));
+    }
+    CompletableFuture<CommittedEntry> result = pending.add();
+    RaftServer.Division current = division.current();
+    if (current == null
+        || fence.isRaised()
+        || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
+      // The state changed after the check above, and pending entries may have been failed before
+      // this one was added.
+      result.completeExceptionally(RequestException.unavailable(readiness.notReadyReason(now.term())));
+    }
+    return result;
+  }
+
+  private void append(
+      RaftServer.Division current,
+      Entry entry,
+      CompletableFuture<CommittedEntry> result,
+      @Nullable Consumer<TermIndex> onDisk) {
+    Submission submission = pending.submit(current, entry, result);
+    TermIndex position = onDisk == null ? null : submission.position();
+    if (onDisk == null || position == null) {
+      return;
+    }
+    // Runs on the log writer thread, which must not take any log lock. The log is never truncated
+    // while the entry's term is current.
+    Runnable written =
+        () -> {
+          if (!result.isDone()
+              && current.getRaftLog().getFlushIndex() >= position.index()
+              && current.getInfo().getCurrentTerm() == position.term()
+              && !epochGate.blocksLocalAppends()
+              && readiness.mayLead(position.term())) {
+            lastTentative = position;
+            onDisk.accept(position);
+          }
+        };
+    FollowerLog.of(() -> current).afterQueuedWrites(written);
+  }
+
+  long acknowledgedIndex() {
+    TermIndex last = lastTentative;
+    return last.term() == readiness.readyTerm() ? Math.max(group.commitIndex(), last.index()) : group.commitIndex();
+  }
+}

@@ -1,0 +1,229 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ratis.workaround.PendingCheckpoint;
+import io.quorate.server.storage.state.LocalState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RoleAssignment;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves a running group from one epoch to the next during a promotion: seals the current epoch,
+ * enters the new one, and appends its first entry on the new primary. The public methods run on the
+ * thread that executes the promotion step.
+ */
+public final class EpochTransition {
+  private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
+  private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
+
+  private final RatisGroup group;
+  private final RaftDivision division;
+  private final LocalState state;
+  private final PendingCheckpoint checkpoint;
+  private final EpochGate epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final VoteGuard voteGuard;
+  private final LeaderReadiness readiness;
+  private final PendingEntries pending;
+  private final RaftEvents events;
+
+  /**
+   * The term in which this node appended the first entry of its epoch. Accessed only by the events
+   * thread.
+   */
+  private long epochStartTerm = -1;
+
+  EpochTransition(RatisGroup group, RaftDivision division, LocalState state, PendingCheckpoint checkpoint, EpochGate epochGate, HighWatermarkGate watermarkGate, VoteGuard voteGuard, LeaderReadiness readiness, PendingEntries pending, RaftEvents events) {
+    this.group = group;
+    this.division = division;
+    this.state = state;
+    this.checkpoint = checkpoint;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.voteGuard = voteGuard;
+    this.readiness = readiness;
+    this.pending = pending;
+    this.events = events;
+  }
+
+  /** Stops this primary from appending entries until {@link #continueIn} is called. */
+  public void blockLocalAppends() {
+    epochGate.blockLocalAppends();
+    events.leadershipChanged();
+  }
+
+  /**
+   * Seals this node's current epoch: the log no longer changes, and the node is neither leader nor
+   * follower until {@link #continueIn} is called. Blocks until the log is on disk.
+   *
+   * @return true if the epoch was sealed; false if the group must be closed to seal it
+   */
+  public boolean seal() {
+    epochGate.close();
+    events.leadershipChanged();
+    group.otherMemberIds()
+        .forEach(group.electionControl()::onPeerReachable); // this node may soon replicate to them
+    boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
+    events.run(() -> pending.failAll("another node is being promoted to primary"));
+    return sealed;
+  }
+
+  /**
+   * Makes a voter give up its role, and returns whether that succeeded. Stepping down takes a
+   * leader a while, which overlaps with the time that the next epoch's first primary needs.
+   */
+  private boolean tryResign() {
+    try {
+      if (!isLearner()) {
+        RoleAssignment.resign(Objects.requireNonNull(division.current()));
+      }
+      return true;
+    } catch (IOException e) {
+      LOG.warn("cannot step down while the group is running; closing the group instead", e);
+      return false;
+    }
+  }
+
+  private boolean isRunning() {
+    RaftServer.Division current = division.current();
+    return current != null
+        && current.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
+        && current.getRaftLog().isOpened();
+  }
+
+  /**
+   * Returns whether this node can enter the given epoch without closing the group. It can if it is
+   * the epoch's first primary or has no data that the epoch lacks. It cannot during a full sync,
+   * because the incoming checkpoint may contain such data.
+   */
+  public boolean canContinueIn(GroupSpec next) {
+    EpochHistory history = next.lineage();
+    if (history == null
+        || next.isElected()
+        || !isRunning()
+        || !epochGate.isClosed()
+        || isInFullSync()) {
+      return false;
+    }
+    if (history.founding().primary().equals(group.self())) {
+      return true;
+    }
+    boolean mayTruncate =
+        isLearner() && !history.founding().forced(); // its log tail was never exposed
+    TermIndex reached = mayTruncate ? state.applied() : group.log().end();
+    return watermarkGate.isIdle()
+        && state.applied().index() >= (isLearner() ? 0 : reached.index())
+        && history.forkPoint(group.origin()).filter(split -> reached.compareTo(split) <= 0).isPresent();
+  }
+
+  /**
+   * Returns whether a full sync is in progress. It lasts until the checkpoint has become the local
+   * state, which is later than Ratis considers it finished.
+   */
+  private boolean isInFullSync() {
+    RaftServer.Division current = division.current();
+    return checkpoint.exists()
+        || (current != null
+            && current.getRaftLog().getSnapshotIndex() > state.applied().index());
+  }
+
+  private boolean isLearner() {
+    RaftServer.Division current = division.current();
+    return current != null && current.getInfo().isListener();
+  }
+
+  /**
+   * Enters a later epoch without closing the group. {@link #canContinueIn} must have returned true
+   * for it. Blocks briefly.
+   *
+   * @throws IOException if the switch failed, in which case the group must be closed to enter the
+   *     epoch
+   */
+  public void continueIn(GroupSpec next) throws IOException {
+    RaftServer.Division current = Objects.requireNonNull(division.current());
+    boolean isFirstPrimary = next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
+    List<RaftPeer> members = RaftPeers.of(next.voters(), next.learners());
+    TermIndex end = group.log().end();
+    if (isFirstPrimary || !isLearner()) {
+      // Persist the new configuration, so that the division has its new role even if it restarts
+      // before the next entry.
+      Path directory = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+      EpochLogMigration.writeConfiguration(
+          directory, next, end, isFirstPrimary || group.log().endsInConfiguration());
+    }
+    if (isFirstPrimary) {
+      enterEpoch(next);
+      RoleAssignment.becomeLeader(current, members, next.termBefore());
+    } else {
+      if (!isLearner()) {
+        RoleAssignment.becomeLearner(current, members, next.termBefore());
+        if (!group.log().end().equals(end)) {
+          throw new IOException("the demoted primary appended an entry after its log was sealed");
+        }
+      }
+      enterEpoch(next);
+    }
+    epochGate.open(next);
+    events.leadershipChanged();
+  }
+
+  private void enterEpoch(GroupSpec next) {
+    watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
+    group.setOrigin(next);
+    // The promotion has consulted the members, or the operator overrode them.
+    readiness.confirm();
+    voteGuard.refresh();
+  }
+
+  /**
+   * Appends the first entry of a new epoch, unless the log already has it. Called repeatedly,
+   * because an attempt can fail while the division is starting or the epoch gate is still closed.
+   */
+  void appendEpochStartEntry() {
+    if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {
+      events.run(() -> appendEpochStartEntry(readiness.readyTerm()));
+    }
+  }
+
+  private void appendEpochStartEntry(long term) {
+    RaftServer.Division current = group.ratisDivision();
+    if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
+      return;
+    }
+    ReplicaSet initialSet = Objects.requireNonNull(group.origin().lineage()).founding();
+    ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
+    Entry entry = new Entry(Entry.REPLICA_SETS, 0, 0, List.of(first));
+    CompletableFuture<CommittedEntry> logged = pending.add();
+    NodeThreads.whenDone(
+        logged,
+        (done, failure) -> {
+          if (failure != null) {
+            events.run(() -> epochStartTerm = -1);
+          }
+        });
+    if (epochGate.tryAppend(() -> pending.submit(current, entry, logged))) {
+      epochStartTerm = term;
+    } else {
+      logged.completeExceptionally(
+          RequestException.unavailable("this node has not entered the new epoch yet"));
+    }
+  }
+}

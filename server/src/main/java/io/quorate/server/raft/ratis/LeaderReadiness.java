@@ -1,0 +1,186 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.server.raft.EpochConfirmation;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Role;
+import io.quorate.text.Terms;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines this node's role, and whether it may accept writes as the leader. A leader that Ratis
+ * considers ready must also store data, have a working disk, be in contact with a majority, and be
+ * in an epoch that is established and confirmed. Thread-safe.
+ */
+final class LeaderReadiness {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
+
+  private final RatisGroup group;
+  private final RaftDivision division;
+  private final EpochGate epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final DiskFence fence;
+
+  private volatile long readyTerm = -1;
+
+  /**
+   * Whether replicas have confirmed this primary's epoch. It is false from {@link
+   * #requireConfirmation} until the epoch is confirmed or replaced.
+   */
+  private volatile boolean confirmed = true;
+
+  private volatile Optional<String> unconfirmedReason = Optional.empty();
+
+  LeaderReadiness(RatisGroup group, RaftDivision division, EpochGate epochGate, HighWatermarkGate watermarkGate, DiskFence fence) {
+    this.group = group;
+    this.division = division;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.fence = fence;
+  }
+
+  Leadership leadership() {
+    RaftServer.Division current = division.current();
+    if (current == null) {
+      return new Leadership(Role.NONE, 0, "", false);
+    }
+    DivisionInfo info = current.getInfo();
+    long term = info.getCurrentTerm();
+    if (info.getLifeCycleState() != LifeCycle.State.RUNNING
+        || epochGate.blocksLocalAppends()
+        || !group.origin().hasTerm(term)) { // no contact with this epoch's leader yet
+      return new Leadership(Role.NONE, term, "", false);
+    }
+    Role role = RaftPeers.role(info.getCurrentRole());
+    RaftPeerId leader = info.getLeaderId();
+    boolean ready =
+        role == Role.LEADER
+            && mayLead(term)
+            && info.isLeaderReady()
+            && readyTerm == term
+            && confirmed
+            && !watermarkGate.isStartingEpoch()
+            && group.keepsData();
+    return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
+  }
+
+  boolean isBecomingLeader() {
+    Leadership now = leadership();
+    return now.isLeader()
+        && !now.ready()
+        && mayLead(now.term())
+        && group.keepsData()
+        && unconfirmedReason().isEmpty();
+  }
+
+  /**
+   * Returns whether this node is allowed and healthy enough to act as the leader of the given term.
+   */
+  boolean mayLead(long term) {
+    GroupSpec spec = group.origin();
+    // In a later epoch without elections, only its designated voter may lead. Ratis may still
+    // treat a former voter as a voter.
+    return (spec.lineage() == null || spec.lineage().founding().hasVote(group.self()) || spec.isElected())
+        && !division.isLogFailed()
+        && division.applyFailure() == null
+        && !group.elections().isIsolated(term)
+        && !fence.isRaised();
+  }
+
+  String notReadyReason(long term) {
+    if (!group.keepsData()) {
+      return "this node is a witness and has the newest log; it will transfer leadership as soon as"
+                 + " a member with data has caught up";
+    }
+    if (watermarkGate.isStartingEpoch()) {
+      return "this node has just become the primary and is waiting for enough members to follow it";
+    }
+    return fence
+        .reason()
+        .map(reason -> "this leader's disk does not accept writes: " + reason)
+        .or(this::unconfirmedReason)
+        .orElseGet(
+            () ->
+                group.elections().isIsolated(term)
+                    ? "this leader has lost contact with a majority of the voters: no response from "
+                        + group.membership().names(unresponsiveVoters())
+                    : "elected in " + Terms.format(term) + " and not ready yet");
+  }
+
+  private List<String> unresponsiveVoters() {
+    return group.membership()
+        .allVoters()
+        .filter(id -> !id.equals(group.self()))
+        .filter(
+            id ->
+                group.sinceLastReply(id)
+                    .filter(since -> since.compareTo(group.minElectionTimeout()) < 0)
+                    .isEmpty())
+        .toList();
+  }
+
+  /** Returns the last term in which Ratis reported this leader ready, or -1 if there is none. */
+  long readyTerm() {
+    return readyTerm;
+  }
+
+  /** Records that Ratis has reported this leader ready. */
+  void onLeaderReady() {
+    if (!confirmed) {
+      checkConfirmation();
+    }
+    readyTerm = group.currentTerm();
+  }
+
+  /** Keeps a primary from being ready until its epoch is confirmed. */
+  void requireConfirmation() {
+    confirmed = false;
+  }
+
+  /** Treats the epoch as confirmed without waiting for the replicas. */
+  void confirm() {
+    confirmed = true;
+  }
+
+  /** Checks an unconfirmed epoch again, and returns whether this call confirmed it. */
+  boolean pollConfirmation() {
+    return !confirmed && readyTerm == group.currentTerm() && checkConfirmation();
+  }
+
+  /**
+   * Returns whether the epoch is confirmed. Any reply to an append counts, because the {@link
+   * EpochGate} of a member that is sealed or in a later epoch rejects the call. Call only after
+   * Ratis has reported this leader ready, when {@link HighWatermarkGate} has seen the whole log.
+   */
+  private boolean checkConfirmation() {
+    Set<String> replied =
+        group.otherMemberIds().stream()
+            .filter(id -> group.sinceLastReply(id).isPresent())
+            .collect(Collectors.toSet());
+    List<ReplicaSet> possibleInSyncSets = watermarkGate.possibleInSyncSets();
+    Optional<String> waiting =
+        EpochConfirmation.waitingFor(group.self(), group.membership(), possibleInSyncSets, replied);
+    if (!waiting.equals(unconfirmedReason)) {
+      LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
+    }
+    unconfirmedReason = waiting;
+    if (waiting.isEmpty() && !watermarkGate.isStartingEpoch()) {
+      confirmed = true;
+    }
+    return confirmed;
+  }
+
+  Optional<String> unconfirmedReason() {
+    return confirmed ? Optional.empty() : unconfirmedReason;
+  }
+}

@@ -1,0 +1,215 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
+import io.quorate.ratis.StateMachineHost;
+import io.quorate.server.concurrent.FatalErrorHandler;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ratis.workaround.ElectionTimeouts;
+import io.quorate.server.storage.state.ApplyScheduler;
+import io.quorate.server.storage.state.LocalStateHost;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.DurableStorage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the callbacks of a group's state machine. Ratis invokes them on its own threads while
+ * holding its locks, so notifications only set fields, complete futures or hand work to the {@link
+ * RaftEvents} thread.
+ */
+final class StateMachineCallbacks implements StateMachineHost {
+  private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
+
+  private final RatisGroup group;
+  private final RaftDivision division;
+  private final LocalStateHost local;
+  private final HighWatermarkGate watermarkGate;
+  private final HighWatermark highWatermark;
+  private final LeaderReadiness readiness;
+  private final VoteGuard voteGuard;
+  private final AppendMonitor appendMonitor;
+  private final PendingEntries pending;
+  private final RaftEvents events;
+  private final ApplyScheduler applyScheduler;
+  private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
+
+  StateMachineCallbacks(RatisGroup group, RaftDivision division, LocalStateHost local, HighWatermarkGate watermarkGate, HighWatermark highWatermark, LeaderReadiness readiness, VoteGuard voteGuard, AppendMonitor appendMonitor, PendingEntries pending, RaftEvents events) {
+    this.group = group;
+    this.division = division;
+    this.local = local;
+    this.watermarkGate = watermarkGate;
+    this.highWatermark = highWatermark;
+    this.readiness = readiness;
+    this.voteGuard = voteGuard;
+    this.appendMonitor = appendMonitor;
+    this.pending = pending;
+    this.events = events;
+    this.applyScheduler =
+        new ApplyScheduler(
+            group::commitIndex,
+            () -> group.leadership().isFollowing(),
+            local.state()::pauseApply,
+            System::nanoTime);
+  }
+
+  @Override
+  public void starting(RaftServer.Division started) throws IOException {
+    ElectionTimeouts.install(started);
+    division.onStarting(started);
+    DurableStorage.install(started);
+    voteGuard.starting(started);
+    appendMonitor.reset(false);
+  }
+
+  @Override
+  public Engine open() throws IOException {
+    local.checkpoints().installStaged();
+    Engine engine = local.source().get();
+    watermarkGate.opened(engine.applied().index(), engine.replicas());
+    local.state().onOpened(engine);
+    return engine;
+  }
+
+  @Override
+  public boolean keepsData() {
+    return group.keepsData();
+  }
+
+  @Override
+  public void close(Engine engine) {
+    watermarkGate.close();
+    local.state().onClosed();
+    if (events.isStopped()) {
+      flushAtShutdown(engine);
+    }
+    engine.close();
+  }
+
+  /**
+   * Flushes the state machine at shutdown so that the next start need not replay the log. A failure
+   * is harmless, because the log contains every entry.
+   */
+  private static void flushAtShutdown(Engine engine) {
+    try {
+      engine.flush();
+    } catch (RuntimeException e) {
+      LOG.warn(
+          "cannot flush the state machine at shutdown; the log will be replayed at the next start",
+          e);
+    }
+  }
+
+  @Override
+  public void awaitTurn(long index) {
+    applyScheduler.await(index);
+  }
+
+  @Override
+  public void whenReplicated(
+      TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
+    watermarkGate.offer(position, ownWrite, next, apply);
+  }
+
+  @Override
+  public long cappedCommitIndex(long committed) {
+    return highWatermark.cappedCommitIndex(committed);
+  }
+
+  @Override
+  public void applied(TermIndex position) {
+    local.state().applied(position);
+  }
+
+  @Override
+  public void applyFailed(TermIndex position, Throwable cause) {
+    if (cause instanceof java.lang.Error) { // applying the entry again would only repeat it
+      fatalErrors.uncaughtException(Thread.currentThread(), cause);
+    }
+    division.applyFailed(cause);
+    String reason = RaftFailures.firstLine(cause);
+    LOG.error("entry {} could not be applied: {}", position, reason);
+    events.run(() -> pending.failAll("applying it failed on this node: " + reason));
+    events.leadershipChanged();
+  }
+
+  @Override
+  public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+      String leader, TermIndex firstAvailable) {
+    Optional<PeerAddress> source = group.membership().peer(leader);
+    // The leader joined after this node's last known configuration. Ratis learns the new
+    // configuration only if this call does not fail.
+    if (source.isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    LOG.info(
+        "full sync from {}: its log no longer has the entries after index {}",
+        source.get().name(),
+        local.state().applied().index());
+    return local
+        .checkpoints()
+        .fetch(
+            () -> group.membership().peer(group.leadership().leader()).orElse(source.get()),
+            firstAvailable.index() - 1)
+        .thenApply(Optional::of);
+  }
+
+  @Override
+  public void leaderChanged(String leader) {
+    local.state().suspendApplyPauses();
+    if (leader.equals(group.self())) {
+      pending.resetUnknownCount();
+      appendMonitor.reset(true);
+    }
+    group.elections().history().onLeaderChanged(leader, group.currentTerm());
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void leaderReady() {
+    highWatermark.onLeaderReady();
+    readiness.onLeaderReady();
+    group.elections().history().ready();
+    group.epochs().appendEpochStartEntry();
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void notLeader() {
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void configurationChanged(long term, long index) {
+    try {
+      division.syncDirectory(); // Ratis has just renamed raft-meta.conf.
+    } catch (IOException e) {
+      logFailed(e);
+    }
+    events.leadershipChanged();
+  }
+
+  @Override
+  public void logFailed(Throwable cause) {
+    if (division.logFailed(cause)) {
+      String reason = RaftFailures.firstLine(cause);
+      LOG.error("the log cannot be written: {}", reason);
+      events.run(() -> pending.failAll("this node's log failed: " + reason));
+      events.leadershipChanged();
+    }
+  }
+
+  @Override
+  public void divisionClosed() {
+    if (!events.isStopped()) {
+      LOG.warn("Ratis closed the division");
+      events.run(() -> pending.failAll("the division closed"));
+      events.leadershipChanged();
+    }
+  }
+}
