@@ -59,8 +59,8 @@ class ForcedPromotionTest {
   private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
   private static final int WRITERS = 4;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Pattern LOST_WRITE_COUNT =
-      Pattern.compile("(At least )?(\\d+) acknowledged writes");
+  private static final Pattern LOST_ENTRY_COUNT =
+      Pattern.compile("writes in (at least )?(\\d+) log entr");
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Random random = new Random(SEED);
@@ -208,7 +208,7 @@ class ForcedPromotionTest {
   }
 
   private static void assertLossReportIsAccurate(String statement, int lost) {
-    var number = LOST_WRITE_COUNT.matcher(statement);
+    var number = LOST_ENTRY_COUNT.matcher(statement);
     var message = lost + " writes were lost, but the promotion reported: " + statement;
     if (number.find()) {
       var reported = Integer.parseInt(number.group(2));

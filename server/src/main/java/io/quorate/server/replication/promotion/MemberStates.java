@@ -382,8 +382,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     String lost =
         loss.known() == 0
             ? "Acknowledged writes may be lost"
-            : "%s%d acknowledged writes are lost"
-                .formatted(loss.exact() ? "" : "At least ", loss.known());
+            : "The acknowledged writes in %s%d log %s are lost"
+                .formatted(loss.exact() ? "" : "at least ", loss.known(), loss.known() == 1 ? "entry" : "entries");
     String unreachable =
         unresponsive + (unresponsive().size() == 1 ? " is unreachable" : " are unreachable");
     return latestInSyncSet().elected()
