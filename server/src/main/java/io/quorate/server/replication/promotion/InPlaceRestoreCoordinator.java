@@ -134,7 +134,7 @@ final class InPlaceRestoreCoordinator {
     if (!after.acceptsWrites(after.leader()) || history == null || !history.includes(ballot.id())) {
       throw unknownOutcome();
     }
-    return PromotionCoordinator.done(
+    return PromotionExecutor.done(
         reply, after, Duration.ofNanos(System.nanoTime() - startNanos), true);
   }
 

@@ -114,7 +114,7 @@ record ModeChange(String mode, int syncQuorum) {
             .filter(
                 reply ->
                     states.best().getLastIndex() - reply.getLastIndex()
-                        <= PromotionCoordinator.MAX_LAG)
+                        <= PromotionPlanner.MAX_LAG)
             .map(PromotionStepReply::getNodeId)
             .filter(id -> !id.equals(states.leader()) && !states.witnesses().contains(id))
             .count();

@@ -1,0 +1,286 @@
+package io.quorate.server.replication.promotion;
+
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Quorums.Loss;
+import io.quorate.server.replication.promotion.PromotionPlanner.Finish;
+import io.quorate.server.replication.promotion.PromotionPlanner.Plan;
+import io.quorate.server.replication.promotion.PromotionPlanner.Retry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes one promotion: queries and seals the members, starts the new epoch, and repeats these
+ * steps for as long as the {@link PromotionPlanner} asks for another attempt. An instance is used
+ * once, by one thread, and its methods block.
+ */
+final class PromotionExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(PromotionExecutor.class);
+
+  /**
+   * The lag, in entries, at which the target counts as caught up. It can fetch that many within
+   * milliseconds.
+   */
+  private static final long CAUGHT_UP_LAG = 100;
+
+  /** How long a promotion waits for its target to catch up. */
+  static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * The maximum number of attempts. One retry is needed if another member had the most up-to-date
+   * log, and one if another coordinator was faster.
+   */
+  private static final int MAX_ATTEMPTS = 4;
+
+  private final PromotionRpc rpc;
+  private final PromotionRequest request;
+  private final PromotionPlanner planner;
+
+  /**
+   * Whether members may have been sealed. From then on, an error must not claim that nothing has
+   * changed.
+   */
+  private boolean begun;
+
+  /** The last epoch that a member was asked to start, or 0 if there is none. */
+  private long startedEpoch;
+
+  /**
+   * The target's id if the last epoch was started without sealing the target; otherwise an empty
+   * string.
+   */
+  private String unsealedTarget = "";
+
+  /**
+   * The reason why the target was not sealed, phrased to follow the target's name in a message.
+   */
+  private String unsealedReason = "";
+
+  /** The description of the accepted data loss, to be appended to the result message. */
+  private String lossNote = "";
+
+  /** The description of a lowered write quorum, to be appended to the result message. */
+  private String loweredQuorumNote = "";
+
+  /**
+   * Whether this is a planned switchover, in which a leader was accepting writes until the
+   * promotion began.
+   */
+  private boolean planned;
+
+  /**
+   * The {@link System#nanoTime} of the request or, in a planned switchover, of the first seal.
+   */
+  private long startNanos;
+
+  /**
+   * Creates an executor.
+   *
+   * @param modeChange the mode of the next epoch, or null to keep the current mode
+   * @param startNanos the {@link System#nanoTime} of the request
+   */
+  PromotionExecutor(
+      PromotionRpc rpc, PromotionRequest request, @Nullable ModeChange modeChange, long startNanos) {
+    this.rpc = rpc;
+    this.request = request;
+    this.planner = new PromotionPlanner(request, modeChange);
+    this.startNanos = startNanos;
+  }
+
+  /** Plans the promotion from the members' states and, unless it is a dry run, executes it. */
+  PromotionReply run(MemberStates first) {
+    Deadline deadline = Deadline.after(CATCH_UP_TIMEOUT);
+    if (request.getTimeoutMs() > 0) { // leave time for a rejection to reach the caller
+      deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
+    }
+    boolean elected = PromotionPlanner.isElected(request, first);
+    String target = PromotionPlanner.chooseTarget(first, request, elected);
+    MemberStates states = awaitCatchUp(first, target, elected, deadline);
+    Plan plan = planner.plan(states, target, elected, Set.copyOf(first.byId().keySet()));
+    if (request.getDryRun()) {
+      return PromotionReply.newBuilder()
+          .setFrom(plan.formerLeader())
+          .setTo(states.name(target))
+          .setEpoch(states.group().epoch())
+          .setMessage(states.describePlan(target, elected))
+          .build();
+    }
+    if (states.acceptsWrites(states.leader())) {
+      planned = true;
+      startNanos = System.nanoTime();
+    }
+    try {
+      startEpoch(states, target, elected);
+      return retryUntilDone(plan, target, deadline);
+    } catch (RequestException e) {
+      throw begun
+          ? PromotionFailure.of(
+              rpc, plan.requestedPrimary(), startedEpoch, lossNote + loweredQuorumNote, e)
+          : e;
+    }
+  }
+
+  /** Checks the outcome of the first attempt, and makes further attempts if it did not succeed. */
+  private PromotionReply retryUntilDone(Plan plan, String firstTarget, Deadline deadline) {
+    Retry last = new Retry(firstTarget, "");
+    for (int attempts = 1; ; attempts++) {
+      MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      boolean elected = PromotionPlanner.isElected(request, states);
+      states = awaitCatchUp(states, last.target(), elected, deadline);
+      Optional<String> unsealed =
+          unsealedTarget.equals(last.target())
+              ? Optional.of(states.name(unsealedTarget) + unsealedReason)
+              : Optional.empty();
+      switch (planner.nextStep(plan, last, states, elected, unsealed)) {
+        case Finish finish -> {
+          return result(plan, states, finish.remark());
+        }
+        case Retry retry -> last = retry;
+      }
+      if (attempts >= MAX_ATTEMPTS) {
+        throw RequestException.of(
+            ErrorCode.UNAVAILABLE,
+            Outcome.UNKNOWN,
+            "%d attempts have failed%s"
+                .formatted(
+                    MAX_ATTEMPTS,
+                    states.witnesses().contains(states.firstPrimary(last.target()))
+                        ? ". " + PromotionCoordinator.WITNESS_ADVICE
+                        : ""));
+      }
+      startEpoch(states, last.target(), elected);
+      // Back off for a random time, so that two coordinators do not livelock.
+      PromotionRpc.pause(ThreadLocalRandom.current().nextLong(50, 500));
+    }
+  }
+
+  /** Waits until the target has caught up or the deadline passes, and returns the latest states. */
+  private MemberStates awaitCatchUp(
+      MemberStates initial, String target, boolean elected, Deadline deadline) {
+    MemberStates states = initial;
+    while (!request.getDryRun()
+        && !elected
+        && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
+        && !deadline.isPast()) {
+      PromotionRpc.pause(20); // writes continue meanwhile
+      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    }
+    return states;
+  }
+
+  /**
+   * Makes one attempt: seals the members, starts the new epoch on its first primary, and has the
+   * other members enter it. The caller must query the members to learn the outcome.
+   */
+  private void startEpoch(
+      MemberStates before, String target, boolean elected) {
+    Ballot ballot = EpochPlanner.nextBallot(before);
+    long epoch = ballot.epoch();
+    MemberStates sealed = rpc.seal(before, ballot, target, elected);
+    begun = true;
+    if (sealed.byId().isEmpty()) {
+      return;
+    }
+    Loss loss = sealed.loss();
+    // If fewer members were sealed than responded earlier, the loss estimate is no longer valid.
+    boolean allSealed = sealed.byId().keySet().containsAll(before.byId().keySet());
+    if (!loss.isNone() && !(request.getAcceptLoss() && allSealed)) {
+      LOG.info(
+          "too few members could be sealed for epoch {}: another node may be running a promotion",
+          epoch);
+      return;
+    }
+    sealed.checkConflicts();
+    sealed.checkHasData();
+    if (sealed.isStuck(target)) {
+      return; // a member stopped responding after the first query
+    }
+    String firstPrimary = sealed.firstPrimary(target);
+    // If an election is not safe yet, start with a fixed primary; the next attempt switches to
+    // elections.
+    boolean startsWithElection =
+        elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
+    boolean upgraded = planner.modeChange() != null || before.notUpgraded().isEmpty();
+    GroupSpec next =
+        EpochPlanner.fromBestLog(
+            sealed, ballot, firstPrimary, startsWithElection, planner.modeChange(), upgraded);
+    LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
+    lossNote =
+        lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
+    loweredQuorumNote =
+        loweredQuorumNote.isEmpty()
+            ? before.describeLoweredQuorum(firstPrimary, startsWithElection)
+            : loweredQuorumNote;
+    unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
+    unsealedReason =
+        before.byId().containsKey(target)
+            ? " could not be sealed: it rejected the request or did not respond in time; see its"
+                + " log"
+            : " stopped responding during the promotion";
+    startedEpoch = epoch;
+    GroupSpec.Member member = next.peer(firstPrimary).orElseThrow();
+    if (PromotionRpc.awaitReply(rpc.enter(member, next)).isEmpty()) {
+      return; // the outcome is unknown; the next attempt uses a higher ballot
+    }
+    // The other members enter the epoch now, or when their EpochWatcher next polls. The first
+    // primary needs some of them before it can accept writes.
+    List<CompletableFuture<PromotionStepReply>> following = new ArrayList<>();
+    for (GroupSpec.Member other : next.peers()) {
+      if (!other.id().equals(firstPrimary)) {
+        following.add(rpc.enter(other, next));
+      }
+    }
+    rpc.awaitServing(
+        next, sealed, Deadline.after(PromotionRpc.ENTER_TIMEOUT), following, !next.isElected());
+  }
+
+  private PromotionReply result(Plan plan, MemberStates states, String remark) {
+    PromotionReply done =
+        done(
+            PromotionReply.newBuilder().setFrom(plan.formerLeader()),
+            states,
+            Duration.ofNanos(System.nanoTime() - startNanos),
+            planned);
+    return done.toBuilder()
+        .setMessage(done.getMessage() + remark + lossNote + loweredQuorumNote)
+        .build();
+  }
+
+  static PromotionReply done(
+      PromotionReply.Builder reply, MemberStates states, Duration unavailable, boolean planned) {
+    return reply
+        .setDone(true)
+        .setTo(states.name(states.leader()))
+        .setEpoch(states.group().epoch())
+        .setUnavailableMs(unavailable.toMillis())
+        .setMessage(
+            "%s %s, in epoch %d. %s"
+                .formatted(
+                    states.name(states.leader()),
+                    states.latestInSyncSet().elected()
+                        ? "is now the elected leader"
+                        : "is now the primary",
+                    states.group().epoch(),
+                    planned
+                        ? "Writes were unavailable for at most %d ms"
+                            .formatted(unavailable.toMillis())
+                        : "The promotion took %d ms, not counting the write outage before the request"
+                            .formatted(unavailable.toMillis())))
+        .build();
+  }
+}

@@ -1,0 +1,279 @@
+package io.quorate.server.replication.promotion;
+
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.v1.LeaderSelection;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.GroupSpec;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a promotion may proceed, and which member it promotes. All decisions are pure
+ * functions of the request and the members' states; {@link PromotionExecutor} carries them out. A
+ * rejection is thrown as a {@code RequestException}.
+ *
+ * @param modeChange the mode of the next epoch, or null to keep the current mode
+ */
+record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChange) {
+  /**
+   * The maximum lag, in entries, at which a replica may be promoted. Writes are unavailable while
+   * the target fetches the missing entries.
+   */
+  static final long MAX_LAG = 1000;
+
+  /** The next step after an attempt. */
+  sealed interface Step {}
+
+  /**
+   * The promotion is complete.
+   *
+   * @param remark sentences to append to the result message, or an empty string
+   */
+  record Finish(String remark) implements Step {}
+
+  /**
+   * Another attempt is needed.
+   *
+   * @param target the id of the member to promote, which may differ from the requested one
+   * @param lastRejection the most recent reason for giving up a target, or an empty string
+   */
+  record Retry(String target, String lastRejection) implements Step {}
+
+  /**
+   * The facts from before the first attempt, against which all later attempts are judged.
+   *
+   * @param formerLeader the name of the leader before the promotion
+   * @param requestedPrimary the name of the requested primary, or an empty string if the members
+   *     will elect a leader
+   * @param responders the ids of the members that responded to the first query
+   */
+  record Plan(String formerLeader, String requestedPrimary, Set<String> responders) {}
+
+  /** Returns the id of the member to promote. */
+  static String chooseTarget(
+      MemberStates states, PromotionRequest request, boolean elected) {
+    if (request.getRecovery() && !states.latestInSyncSet().elected()) {
+      throw RequestException.refused(
+          "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate replication promote` instead"
+              .formatted(states.name(states.leader())));
+    }
+    String node = request.getNode();
+    if (node.isEmpty()) {
+      String leader = states.leader();
+      if (elected || states.latestInSyncSet().elected()) { // keep the current leader
+        return states.byId().containsKey(leader) ? leader : states.best().getNodeId();
+      }
+      return states.byId().values().stream()
+          .filter(reply -> !reply.getNodeId().equals(leader))
+          .max(
+              Comparator.comparing(
+                      (PromotionStepReply reply) -> reply.getIneligibleReason().isEmpty())
+                  .thenComparing(MemberStates::end))
+          .orElseThrow(
+              () ->
+                  RequestException.refused(
+                      "no replica is reachable" + PromotionFailure.recoveryAdvice(states)))
+          .getNodeId();
+    }
+    List<GroupSpec.Member> named = findMembers(states, node);
+    if (named.size() != 1) {
+      throw RequestException.invalid(
+          (named.isEmpty() ? "no member is named " + node : "several members are named " + node)
+              + "; the members are "
+              + states.names(states.group().peers().stream().map(GroupSpec.Member::id).toList()));
+    }
+    String id = named.getFirst().id();
+    if (!states.byId().containsKey(id)) {
+      throw RequestException.refused(
+          node
+              + " is unreachable; start it, or choose another replica"
+              + PromotionFailure.recoveryAdvice(states));
+    }
+    return id;
+  }
+
+  /**
+   * Plans the first attempt. No member has been sealed yet, so any obstacle rejects the request.
+   *
+   * @param states the members' states after the target has had time to catch up
+   * @param responders the ids of the members that responded to the first query
+   */
+  Plan plan(MemberStates states, String target, boolean elected, Set<String> responders) {
+    if (!states.byId().keySet().containsAll(responders)) {
+      throw RequestException.refused(
+          "a member stopped responding while %s was catching up; try again"
+              .formatted(states.name(target)));
+    }
+    checkMembers(states, elected);
+    // A member that was left sealed can return to service only in a new epoch.
+    if (isComplete(states, target, elected) && !states.isAnySealed()) {
+      throw RequestException.refused(
+          elected
+              ? "this cluster elects its leader and already has one; use `quorate leader"
+                  + " transfer` to change it"
+              : states.name(target) + " is already the primary");
+    }
+    if (states.isStuck(target)) {
+      throw RequestException.refused(
+          "a membership change is in progress and only %s has the newest log, so the other members must elect a leader first. %s"
+              .formatted(states.name(states.firstPrimary(target)), PromotionCoordinator.WITNESS_ADVICE));
+    }
+    Optional<String> rejection =
+        elected ? Optional.empty() : rejectionReason(states, target, request.getDryRun());
+    if (rejection.isPresent()) {
+      throw RequestException.refused(rejection.get());
+    }
+    if (!request.getDryRun() && !states.loss().isNone() && !request.getAcceptLoss()) {
+      throw RequestException.refused(
+          states.describePlan(target, elected)
+              + ". To accept the loss, repeat with --accept-loss (accept_loss)");
+    }
+    return new Plan(states.name(states.leader()), elected ? "" : states.name(target), responders);
+  }
+
+  /**
+   * Decides how to continue after an attempt. Members may be sealed by now, so a target that is no
+   * longer suitable is replaced rather than rejected.
+   *
+   * @param last the attempt that has just been made
+   * @param unsealedReason the reason why the last epoch was started without sealing the target, if
+   *     it was
+   */
+  Step nextStep(
+      Plan plan, Retry last, MemberStates states, boolean elected, Optional<String> unsealedReason) {
+    String target = last.target();
+    checkMembers(states, elected);
+    if (isComplete(states, target, elected)) {
+      if (!elected
+          && !states.name(target).equals(plan.requestedPrimary())
+          && !isAcceptableLeader(request, states, plan.formerLeader())) {
+        throw RequestException.unavailable(last.lastRejection());
+      }
+      return new Finish("");
+    }
+    Optional<String> rejection =
+        elected
+            ? Optional.empty()
+            : rejectionReason(states, target, false).or(() -> unsealedReason);
+    Retry next = last;
+    if (rejection.isPresent()) {
+      if (states.acceptsWrites(states.leader())) { // this leader had the most up-to-date log
+        if (!isAcceptableLeader(request, states, plan.formerLeader())) {
+          throw RequestException.unavailable(rejection.get());
+        }
+        return new Finish(". " + rejection.get());
+      }
+      next = new Retry(states.firstPrimary(""), rejection.get()); // any primary is better than none
+    }
+    // The operator accepted only the loss that was computed from the first query.
+    if (!states.loss().isNone()
+        && !(request.getAcceptLoss() && states.byId().keySet().containsAll(plan.responders()))) {
+      throw RequestException.refused("too few members are reachable to continue without data loss");
+    }
+    return next;
+  }
+
+  private static void checkMembers(MemberStates states, boolean elected) {
+    if (!elected && !states.witnesses().isEmpty()) {
+      throw RequestException.refused(
+          "%s is a witness and stores no data, so it cannot be a replica; remove it first with `quorate node remove`"
+              .formatted(states.names(states.witnesses())));
+    }
+    states.checkHasData();
+    states.checkConflicts();
+  }
+
+  private boolean isComplete(MemberStates states, String target, boolean elected) {
+    return isDone(states, target, elected) && (modeChange == null || modeChange.isRecordedIn(states));
+  }
+
+  /** Returns whether the members will elect their leader after this promotion. */
+  static boolean isElected(PromotionRequest request, MemberStates states) {
+    return switch (request.getLeaderSelection()) {
+      case ELECTED -> true;
+      case APPOINTED -> false;
+      case SAME, UNRECOGNIZED -> states.latestInSyncSet().elected();
+    };
+  }
+
+  static List<GroupSpec.Member> findMembers(MemberStates states, String node) {
+    return states.group().peers().stream()
+        .filter(
+            peer -> peer.id().equals(node) || peer.name().equals(node) || peer.grpc().equals(node))
+        .toList();
+  }
+
+  private static boolean isDone(MemberStates states, String target, boolean elected) {
+    return states.latestInSyncSet().elected() == elected
+        && (elected
+            ? !states.leader().isEmpty()
+            : states.leader().equals(target) && states.acceptsWrites(target));
+  }
+
+  /**
+   * Returns whether the current leader is an acceptable result of a request that named no target.
+   */
+  private static boolean isAcceptableLeader(
+      PromotionRequest request, MemberStates states, String formerLeader) {
+    return request.getNode().isEmpty()
+        && !states.latestInSyncSet().elected()
+        && (request.getLeaderSelection() == LeaderSelection.APPOINTED
+            || !states.name(states.leader()).equals(formerLeader));
+  }
+
+  /**
+   * Returns why the target cannot be promoted, if there is a reason. A plan ignores replication
+   * lag, because the target usually catches up before the actual promotion.
+   */
+  private static Optional<String> rejectionReason(
+      MemberStates states, String target, boolean isPlan) {
+    return unfitReason(states, target)
+        .or(() -> isPlan ? Optional.empty() : lagReason(states, target));
+  }
+
+  /** Returns why the target cannot accept writes, if it cannot and another member can. */
+  private static Optional<String> unfitReason(MemberStates states, String target) {
+    return Optional.ofNullable(states.byId().get(target))
+        .filter(successor -> !successor.getIneligibleReason().isEmpty())
+        .filter(successor -> !target.equals(states.leader())) // may be the only option left
+        .filter(
+            successor ->
+                states.byId().values().stream()
+                    .anyMatch(other -> other.getIneligibleReason().isEmpty()))
+        .map(
+            successor ->
+                "%s cannot be the primary: %s"
+                    .formatted(successor.getName(), successor.getIneligibleReason()));
+  }
+
+  /**
+   * Returns why replacing a running primary with the target would interrupt writes for too long, if
+   * it would.
+   */
+  private static Optional<String> lagReason(MemberStates states, String target) {
+    if (states.acceptsWrites(states.leader()) && !states.byId().containsKey(target)) {
+      return Optional.of(states.name(target) + " is no longer responding");
+    }
+    long missing = lagOf(states, target);
+    return missing <= MAX_LAG
+        ? Optional.empty()
+        : Optional.of(
+            "%s is %,d entries behind %s; promote it after it has caught up (see `quorate replication status`), or choose another node"
+                .formatted(states.name(target), missing, states.best().getName()));
+  }
+
+  /**
+   * Returns how many entries the target is behind the running primary, or 0 if no primary is
+   * running or the target did not respond.
+   */
+  static long lagOf(MemberStates states, String target) {
+    PromotionStepReply successor = states.byId().get(target);
+    return successor == null || !states.acceptsWrites(states.leader())
+        ? 0
+        : states.best().getLastIndex() - successor.getLastIndex();
+  }
+}
