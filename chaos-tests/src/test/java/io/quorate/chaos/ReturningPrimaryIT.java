@@ -180,7 +180,8 @@ class ReturningPrimaryIT {
     Cluster.named("power-cut-promotion")
         .primary("semi-sync")
         .beforeStart(cluster -> cluster.nodes().forEach(node -> disks.add(disk(cluster, node))))
-        .allowErrors("RaftLog", "StateMachineCallbacks", "RaftStorage", "LeaderElection", "LifeCycle")
+        .allowErrors(
+            "RaftLog", "StateMachineCallbacks", "RaftStorage", "LeaderElection", "LifeCycle")
         .run(
             cluster -> {
               var primary = cluster.leader();

@@ -25,8 +25,8 @@ final class RecoverApply extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) {
-    PromotionOutput.printPlan(output(), client.admin().planRecovery());
-    PromotionOutput.print(output(), client.admin().recover(acceptLoss));
+    var admin = client.admin();
+    PromotionOutput.execute(output(), admin.planRecovery(), () -> admin.recover(acceptLoss));
     return ExitCode.OK;
   }
 }

@@ -2,16 +2,50 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.data.UncommittedOutput;
 import io.quorate.cli.output.Output;
+import io.quorate.client.ErrorDetails;
 import io.quorate.client.PromotionResult;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.json.Json;
+import java.util.function.Supplier;
 
 /** Prints the plan or the result of a promotion, recovery or mode change. */
 public final class PromotionOutput {
   private PromotionOutput() {}
 
-  /** Prints the plan to stderr before it is executed. Does nothing in JSON mode. */
-  public static void printPlan(Output output, PromotionResult plan) {
+  /**
+   * Prints the plan to stderr, runs the promotion and prints its result. In JSON mode, the plan is
+   * not printed, so an error that includes it is left intact.
+   */
+  public static void execute(
+      Output output, PromotionResult plan, Supplier<PromotionResult> promotion) {
     output.note("Plan: " + plan.message() + ".");
+    try {
+      print(output, promotion.get());
+    } catch (UnsafeOperationException e) {
+      throw output.json() ? e : withoutPlan(e, plan.message());
+    }
+  }
+
+  /**
+   * Removes an already printed plan from a rejection. A plan that has changed in the meantime is
+   * kept.
+   */
+  static UnsafeOperationException withoutPlan(UnsafeOperationException rejection, String plan) {
+    var details = rejection.details();
+    if (!details.message().startsWith(plan + ". To accept the loss")) {
+      return rejection;
+    }
+    return new UnsafeOperationException(
+        new ErrorDetails(
+            details.code(),
+            details.outcome(),
+            "nothing was changed" + details.message().substring(plan.length()),
+            details.retryable(),
+            details.retryAfter(),
+            details.node(),
+            details.attempts(),
+            details.operationId(),
+            details.cause()));
   }
 
   public static void print(Output output, PromotionResult promotion) {

@@ -39,11 +39,11 @@ final class ReplicationPromote extends ClientCommand {
   protected int run(QuorateClient client) {
     var replication = client.replication();
     var promotion = replication.planPromotion(node);
-    if (!plan) {
-      PromotionOutput.printPlan(output(), promotion);
-      promotion = replication.promote(node, acceptLoss);
+    if (plan) {
+      PromotionOutput.print(output(), promotion);
+    } else {
+      PromotionOutput.execute(output(), promotion, () -> replication.promote(node, acceptLoss));
     }
-    PromotionOutput.print(output(), promotion);
     return ExitCode.OK;
   }
 }

@@ -28,7 +28,13 @@ final class EntrySubmitter {
   /** The position of the last entry that was acknowledged before it was committed. */
   private volatile TermIndex lastTentative = TermIndex.NONE;
 
-  EntrySubmitter(Consensus group, RaftDivision division, LeaderReadiness readiness, EpochGate epochGate, DiskFence fence, PendingEntries pending) {
+  EntrySubmitter(
+      Consensus group,
+      RaftDivision division,
+      LeaderReadiness readiness,
+      EpochGate epochGate,
+      DiskFence fence,
+      PendingEntries pending) {
     this.group = group;
     this.division = division;
     this.readiness = readiness;
@@ -40,10 +46,10 @@ final class EntrySubmitter {
   /**
    * Appends an entry if this node is a ready leader.
    *
-   * @param onDisk the callback that acknowledges the entry before it commits, or null if there is none
+   * @param onDisk the callback that acknowledges the entry before it commits, or null if there is
+   *     none
    */
-  CompletableFuture<CommittedEntry> submit(
-      Entry entry, @Nullable Consumer<TermIndex> onDisk) {
+  CompletableFuture<CommittedEntry> submit(Entry entry, @Nullable Consumer<TermIndex> onDisk) {
     Leadership now = readiness.leadership();
     if (!now.isLeader()) {
       return CompletableFuture.failedFuture(
@@ -60,7 +66,8 @@ final class EntrySubmitter {
         || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
       // The state changed after the check above, and pending entries may have been failed before
       // this one was added.
-      result.completeExceptionally(RequestException.unavailable(readiness.notReadyReason(now.term())));
+      result.completeExceptionally(
+          RequestException.unavailable(readiness.notReadyReason(now.term())));
     }
     return result;
   }
@@ -93,6 +100,8 @@ final class EntrySubmitter {
 
   long acknowledgedIndex() {
     TermIndex last = lastTentative;
-    return last.term() == readiness.readyTerm() ? Math.max(group.commitIndex(), last.index()) : group.commitIndex();
+    return last.term() == readiness.readyTerm()
+        ? Math.max(group.commitIndex(), last.index())
+        : group.commitIndex();
   }
 }

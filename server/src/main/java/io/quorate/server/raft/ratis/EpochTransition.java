@@ -51,7 +51,17 @@ public final class EpochTransition {
    */
   private long epochStartTerm = -1;
 
-  EpochTransition(RatisGroup group, RaftDivision division, LocalState state, PendingCheckpoint checkpoint, EpochGate epochGate, HighWatermarkGate watermarkGate, VoteGuard voteGuard, LeaderReadiness readiness, PendingEntries pending, RaftEvents events) {
+  EpochTransition(
+      RatisGroup group,
+      RaftDivision division,
+      LocalState state,
+      PendingCheckpoint checkpoint,
+      EpochGate epochGate,
+      HighWatermarkGate watermarkGate,
+      VoteGuard voteGuard,
+      LeaderReadiness readiness,
+      PendingEntries pending,
+      RaftEvents events) {
     this.group = group;
     this.division = division;
     this.state = state;
@@ -79,7 +89,8 @@ public final class EpochTransition {
   public boolean seal() {
     epochGate.close();
     events.leadershipChanged();
-    group.otherMemberIds()
+    group
+        .otherMemberIds()
         .forEach(group.electionControl()::onPeerReachable); // this node may soon replicate to them
     boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
     events.run(() -> pending.failAll("another node is being promoted to primary"));
@@ -131,7 +142,10 @@ public final class EpochTransition {
     TermIndex reached = mayTruncate ? state.applied() : group.log().end();
     return watermarkGate.isIdle()
         && state.applied().index() >= (isLearner() ? 0 : reached.index())
-        && history.forkPoint(group.origin()).filter(split -> reached.compareTo(split) <= 0).isPresent();
+        && history
+            .forkPoint(group.origin())
+            .filter(split -> reached.compareTo(split) <= 0)
+            .isPresent();
   }
 
   /**
@@ -141,8 +155,7 @@ public final class EpochTransition {
   private boolean isInFullSync() {
     RaftServer.Division current = division.current();
     return checkpoint.exists()
-        || (current != null
-            && current.getRaftLog().getSnapshotIndex() > state.applied().index());
+        || (current != null && current.getRaftLog().getSnapshotIndex() > state.applied().index());
   }
 
   private boolean isLearner() {
@@ -159,7 +172,8 @@ public final class EpochTransition {
    */
   public void continueIn(GroupSpec next) throws IOException {
     RaftServer.Division current = Objects.requireNonNull(division.current());
-    boolean isFirstPrimary = next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
+    boolean isFirstPrimary =
+        next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
     List<RaftPeer> members = RaftPeers.of(next.voters(), next.learners());
     TermIndex end = group.log().end();
     if (isFirstPrimary || !isLearner()) {

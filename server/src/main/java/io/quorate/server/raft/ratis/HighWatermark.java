@@ -33,7 +33,9 @@ final class HighWatermark {
 
   /** Returns an upper bound on the index of any write that was acknowledged as committed. */
   long commitIndex() {
-    return delaysCommit() ? Math.max(group.log().commitIndex(), lastIndexAtElection) : group.log().commitIndex();
+    return delaysCommit()
+        ? Math.max(group.log().commitIndex(), lastIndexAtElection)
+        : group.log().commitIndex();
   }
 
   /** Returns the index up to which other members may apply entries, given the Raft commit index. */

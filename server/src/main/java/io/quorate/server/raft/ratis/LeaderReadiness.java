@@ -41,7 +41,12 @@ final class LeaderReadiness {
 
   private volatile Optional<String> unconfirmedReason = Optional.empty();
 
-  LeaderReadiness(RatisGroup group, RaftDivision division, EpochGate epochGate, HighWatermarkGate watermarkGate, DiskFence fence) {
+  LeaderReadiness(
+      RatisGroup group,
+      RaftDivision division,
+      EpochGate epochGate,
+      HighWatermarkGate watermarkGate,
+      DiskFence fence) {
     this.group = group;
     this.division = division;
     this.epochGate = epochGate;
@@ -90,7 +95,9 @@ final class LeaderReadiness {
     GroupSpec spec = group.origin();
     // In a later epoch without elections, only its designated voter may lead. Ratis may still
     // treat a former voter as a voter.
-    return (spec.lineage() == null || spec.lineage().founding().hasVote(group.self()) || spec.isElected())
+    return (spec.lineage() == null
+            || spec.lineage().founding().hasVote(group.self())
+            || spec.isElected())
         && !division.isLogFailed()
         && division.applyFailure() == null
         && !group.elections().isIsolated(term)
@@ -100,7 +107,7 @@ final class LeaderReadiness {
   String notReadyReason(long term) {
     if (!group.keepsData()) {
       return "this node is a witness and has the newest log; it will transfer leadership as soon as"
-                 + " a member with data has caught up";
+          + " a member with data has caught up";
     }
     if (watermarkGate.isStartingEpoch()) {
       return "this node has just become the primary and is waiting for enough members to follow it";
@@ -112,18 +119,21 @@ final class LeaderReadiness {
         .orElseGet(
             () ->
                 group.elections().isIsolated(term)
-                    ? "this leader has lost contact with a majority of the voters: no response from "
+                    ? "this leader has lost contact with a majority of the voters: no response from"
+                          + " "
                         + group.membership().names(unresponsiveVoters())
                     : "elected in " + Terms.format(term) + " and not ready yet");
   }
 
   private List<String> unresponsiveVoters() {
-    return group.membership()
+    return group
+        .membership()
         .allVoters()
         .filter(id -> !id.equals(group.self()))
         .filter(
             id ->
-                group.sinceLastReply(id)
+                group
+                    .sinceLastReply(id)
                     .filter(since -> since.compareTo(group.minElectionTimeout()) < 0)
                     .isEmpty())
         .toList();

@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements consensus for one group with Apache Ratis, as one division of the {@link RatisHost}.
  *
- * <p>This class wires the parts of the group and reports its status. {@link LeaderReadiness} decides
- * whether the leader may accept writes, {@link EntrySubmitter} appends them, {@link
- * StateMachineCallbacks} handles the callbacks from Ratis, and {@link EpochTransition} performs this
- * node's steps in a promotion. Thread-safe.
+ * <p>This class wires the parts of the group and reports its status. {@link LeaderReadiness}
+ * decides whether the leader may accept writes, {@link EntrySubmitter} appends them, {@link
+ * StateMachineCallbacks} handles the callbacks from Ratis, and {@link EpochTransition} performs
+ * this node's steps in a promotion. Thread-safe.
  */
 public final class RatisGroup implements Replicator, AutoCloseable {
   private final RaftSettings settings;
@@ -133,8 +133,30 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             channels::reset,
             () -> !fence.isRaised() && voteGuard.damage().isEmpty(),
             LoggerFactory.getLogger(RatisElectionControl.class));
-    this.epochs = new EpochTransition(this, division, local.state(), checkpoint, epochGate, watermarkGate, voteGuard, readiness, pending, events);
-    this.callbacks = new StateMachineCallbacks(this, division, local, watermarkGate, highWatermark, readiness, voteGuard, appendMonitor, pending, events);
+    this.epochs =
+        new EpochTransition(
+            this,
+            division,
+            local.state(),
+            checkpoint,
+            epochGate,
+            watermarkGate,
+            voteGuard,
+            readiness,
+            pending,
+            events);
+    this.callbacks =
+        new StateMachineCallbacks(
+            this,
+            division,
+            local,
+            watermarkGate,
+            highWatermark,
+            readiness,
+            voteGuard,
+            appendMonitor,
+            pending,
+            events);
     tracker.onAdvance(watermarkGate::onReplicationProgress);
     host.register(
         group,

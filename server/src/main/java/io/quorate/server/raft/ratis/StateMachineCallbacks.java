@@ -39,7 +39,17 @@ final class StateMachineCallbacks implements StateMachineHost {
   private final ApplyScheduler applyScheduler;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
 
-  StateMachineCallbacks(RatisGroup group, RaftDivision division, LocalStateHost local, HighWatermarkGate watermarkGate, HighWatermark highWatermark, LeaderReadiness readiness, VoteGuard voteGuard, AppendMonitor appendMonitor, PendingEntries pending, RaftEvents events) {
+  StateMachineCallbacks(
+      RatisGroup group,
+      RaftDivision division,
+      LocalStateHost local,
+      HighWatermarkGate watermarkGate,
+      HighWatermark highWatermark,
+      LeaderReadiness readiness,
+      VoteGuard voteGuard,
+      AppendMonitor appendMonitor,
+      PendingEntries pending,
+      RaftEvents events) {
     this.group = group;
     this.division = division;
     this.local = local;

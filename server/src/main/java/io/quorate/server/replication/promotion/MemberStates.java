@@ -383,7 +383,10 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         loss.known() == 0
             ? "Acknowledged writes may be lost"
             : "The acknowledged writes in %s%d log %s are lost"
-                .formatted(loss.exact() ? "" : "at least ", loss.known(), loss.known() == 1 ? "entry" : "entries");
+                .formatted(
+                    loss.exact() ? "" : "at least ",
+                    loss.known(),
+                    loss.known() == 1 ? "entry" : "entries");
     String unreachable =
         unresponsive + (unresponsive().size() == 1 ? " is unreachable" : " are unreachable");
     return latestInSyncSet().elected()

@@ -113,8 +113,7 @@ record ModeChange(String mode, int syncQuorum) {
         states.byId().values().stream()
             .filter(
                 reply ->
-                    states.best().getLastIndex() - reply.getLastIndex()
-                        <= PromotionPlanner.MAX_LAG)
+                    states.best().getLastIndex() - reply.getLastIndex() <= PromotionPlanner.MAX_LAG)
             .map(PromotionStepReply::getNodeId)
             .filter(id -> !id.equals(states.leader()) && !states.witnesses().contains(id))
             .count();

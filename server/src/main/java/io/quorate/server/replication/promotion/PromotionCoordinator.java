@@ -22,7 +22,8 @@ import java.util.function.UnaryOperator;
 /**
  * Coordinates the promotion of a member to primary. Any node can act as the coordinator, and it is
  * safe for the coordinator to crash after any of the steps, which the package documentation
- * describes. {@link PromotionPlanner} makes the decisions, and {@link PromotionExecutor} performs the steps.
+ * describes. {@link PromotionPlanner} makes the decisions, and {@link PromotionExecutor} performs
+ * the steps.
  *
  * <p>Thread-safe. A node runs one promotion at a time, and methods block.
  */
@@ -138,9 +139,12 @@ public final class PromotionCoordinator {
       return ModeChange.run(
           request,
           states,
-          (promotion, change) -> new PromotionExecutor(rpc, promotion, change, startNanos).run(states));
+          (promotion, change) ->
+              new PromotionExecutor(rpc, promotion, change, startNanos).run(states));
     }
-    return request.getBackupIndex() > 0 ? restore.run(request) : new PromotionExecutor(rpc, request, null, startNanos).run(states);
+    return request.getBackupIndex() > 0
+        ? restore.run(request)
+        : new PromotionExecutor(rpc, request, null, startNanos).run(states);
   }
 
   /**

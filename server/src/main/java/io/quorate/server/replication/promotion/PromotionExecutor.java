@@ -66,9 +66,7 @@ final class PromotionExecutor {
    */
   private String unsealedTarget = "";
 
-  /**
-   * The reason why the target was not sealed, phrased to follow the target's name in a message.
-   */
+  /** The reason why the target was not sealed, phrased to follow the target's name in a message. */
   private String unsealedReason = "";
 
   /** The description of the accepted data loss, to be appended to the result message. */
@@ -83,9 +81,7 @@ final class PromotionExecutor {
    */
   private boolean planned;
 
-  /**
-   * The {@link System#nanoTime} of the request or, in a planned switchover, of the first seal.
-   */
+  /** The {@link System#nanoTime} of the request or, in a planned switchover, of the first seal. */
   private long startNanos;
 
   /**
@@ -95,7 +91,10 @@ final class PromotionExecutor {
    * @param startNanos the {@link System#nanoTime} of the request
    */
   PromotionExecutor(
-      PromotionRpc rpc, PromotionRequest request, @Nullable ModeChange modeChange, long startNanos) {
+      PromotionRpc rpc,
+      PromotionRequest request,
+      @Nullable ModeChange modeChange,
+      long startNanos) {
     this.rpc = rpc;
     this.request = request;
     this.planner = new PromotionPlanner(request, modeChange);
@@ -187,8 +186,7 @@ final class PromotionExecutor {
    * Makes one attempt: seals the members, starts the new epoch on its first primary, and has the
    * other members enter it. The caller must query the members to learn the outcome.
    */
-  private void startEpoch(
-      MemberStates before, String target, boolean elected) {
+  private void startEpoch(MemberStates before, String target, boolean elected) {
     Ballot ballot = EpochPlanner.nextBallot(before);
     long epoch = ballot.epoch();
     MemberStates sealed = rpc.seal(before, ballot, target, elected);
@@ -220,8 +218,7 @@ final class PromotionExecutor {
         EpochPlanner.fromBestLog(
             sealed, ballot, firstPrimary, startsWithElection, planner.modeChange(), upgraded);
     LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
-    lossNote =
-        lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
+    lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =
         loweredQuorumNote.isEmpty()
             ? before.describeLoweredQuorum(firstPrimary, startsWithElection)

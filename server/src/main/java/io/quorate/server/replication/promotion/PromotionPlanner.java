@@ -54,8 +54,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   record Plan(String formerLeader, String requestedPrimary, Set<String> responders) {}
 
   /** Returns the id of the member to promote. */
-  static String chooseTarget(
-      MemberStates states, PromotionRequest request, boolean elected) {
+  static String chooseTarget(MemberStates states, PromotionRequest request, boolean elected) {
     if (request.getRecovery() && !states.latestInSyncSet().elected()) {
       throw RequestException.refused(
           "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate replication promote` instead"
@@ -120,7 +119,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
     if (states.isStuck(target)) {
       throw RequestException.refused(
           "a membership change is in progress and only %s has the newest log, so the other members must elect a leader first. %s"
-              .formatted(states.name(states.firstPrimary(target)), PromotionCoordinator.WITNESS_ADVICE));
+              .formatted(
+                  states.name(states.firstPrimary(target)), PromotionCoordinator.WITNESS_ADVICE));
     }
     Optional<String> rejection =
         elected ? Optional.empty() : rejectionReason(states, target, request.getDryRun());
@@ -144,7 +144,11 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
    *     it was
    */
   Step nextStep(
-      Plan plan, Retry last, MemberStates states, boolean elected, Optional<String> unsealedReason) {
+      Plan plan,
+      Retry last,
+      MemberStates states,
+      boolean elected,
+      Optional<String> unsealedReason) {
     String target = last.target();
     checkMembers(states, elected);
     if (isComplete(states, target, elected)) {
@@ -188,7 +192,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   private boolean isComplete(MemberStates states, String target, boolean elected) {
-    return isDone(states, target, elected) && (modeChange == null || modeChange.isRecordedIn(states));
+    return isDone(states, target, elected)
+        && (modeChange == null || modeChange.isRecordedIn(states));
   }
 
   /** Returns whether the members will elect their leader after this promotion. */
