@@ -15,7 +15,7 @@ members:
   - n5=10.0.3.5:7400
 preset: wan         # longer timeouts, for round trips of up to a few hundred milliseconds between sites
 raft:
-  log_keep_bytes: 4GiB   # lets a site catch up from the log after a long partition, without a full sync
+  log_retention_bytes: 4GiB   # lets a site catch up from the log after a long partition, without a full sync
 insecure: true
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
 # membership.allow_bootstrap: false

@@ -42,7 +42,7 @@ groups:
           summary: "{{ $labels.cluster }} is not accepting writes"
           description: "Run quorate status to see the reason."
       - alert: QuorateBackupOverdue
-        # Only nodes with backup.to report these metrics. The age is +Inf until a backup is known.
+        # Only nodes with backup.repository report these metrics. The age is +Inf until a backup is known.
         expr: min by (cluster) (quorate_backup_age_seconds) > 1.5 * max by (cluster) (quorate_backup_interval_seconds)
         for: 15m
         labels: {severity: critical}

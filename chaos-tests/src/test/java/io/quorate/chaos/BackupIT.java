@@ -40,7 +40,7 @@ class BackupIT {
     Cluster.named("backup")
         // Throttled so that a source can be killed mid-copy. The full-scale run has more data and
         // needs a higher rate.
-        .set("transfer.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
+        .set("snapshot.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
         // A small limit makes the node trim the change log, which would otherwise double the size
         // of each backup.
         .set("change_log.bytes", "16MiB")

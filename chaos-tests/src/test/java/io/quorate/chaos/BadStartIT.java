@@ -22,9 +22,9 @@ class BadStartIT {
   @Test
   void reportsAnUnknownSettingAndSuggestsTheClosest() {
     assertStartupFails(
-        singleNode().set("raft.log_keep_byte", "32MiB"),
-        "raft.log_keep_byte",
-        "raft.log_keep_bytes");
+        singleNode().set("raft.log_retention_byte", "32MiB"),
+        "raft.log_retention_byte",
+        "raft.log_retention_bytes");
   }
 
   @Test
@@ -77,7 +77,7 @@ class BadStartIT {
   void singleNodeThatLostItsStateAdvisesARestore() throws Exception {
     singleNode()
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .allowErrors("cannot start")
         .run(

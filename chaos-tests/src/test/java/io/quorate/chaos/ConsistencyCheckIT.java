@@ -31,7 +31,7 @@ class ConsistencyCheckIT {
   @Test
   void inconsistentNodeIsReportedHaltedAndRepaired() throws Exception {
     Cluster.named("equal-copies")
-        .set("replication.compare_interval", "1s")
+        .set("replication.corrupt_check_interval", "1s")
         .set("state.flush_interval", "100ms")
         .allowErrors("this node halts", "could not be applied", "(?i)corrupt")
         .run(ConsistencyCheckIT::run);

@@ -155,7 +155,7 @@ class DocumentsIT {
   void wipedNodeReceivesIndexesInsteadOfRebuildingThem() throws Exception {
     Cluster.named("documents-wiped")
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .run(
             cluster -> {

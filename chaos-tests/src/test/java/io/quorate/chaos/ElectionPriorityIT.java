@@ -20,10 +20,10 @@ class ElectionPriorityIT {
 
   @Test
   void electsTheSuccessorNamedInTheStatus() throws Exception {
-    var cluster = Cluster.named("succession").build();
+    var cluster = Cluster.named("election-priority").build();
     try {
       for (var number = 1; number <= 3; number++) {
-        cluster.node(number).start("election.succession=" + number);
+        cluster.node(number).start("election.priority=" + number);
       }
       cluster.awaitWritable(Cluster.TIMEOUT);
       for (var kill = 0; kill < KILLS; kill++) {
@@ -46,7 +46,7 @@ class ElectionPriorityIT {
                 () -> firstAfter(cluster, term),
                 cluster::describe);
         assertEquals(next.name(), election.to(), election::toString);
-        leader.start("election.succession=" + leader.name().substring(1));
+        leader.start("election.priority=" + leader.name().substring(1));
       }
     } finally {
       cluster.close();

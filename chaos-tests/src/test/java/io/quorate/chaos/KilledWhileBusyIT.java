@@ -71,9 +71,9 @@ class KilledWhileBusyIT {
   void killDuringFullSyncNeitherLosesNorDuplicatesWrites() throws Exception {
     Cluster.named("killed-transferring")
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
-        .set("transfer.rate_bytes_per_second", "4MiB")
+        .set("snapshot.rate_bytes_per_second", "4MiB")
         .run(this::killWhileTransferring);
   }
 

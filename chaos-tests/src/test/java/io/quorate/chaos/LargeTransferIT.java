@@ -26,7 +26,7 @@ class LargeTransferIT {
         .laterNodes(1)
         .heap(HEAP)
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .run(this::addNode);
   }
 

@@ -22,7 +22,7 @@ class LogRetentionIT {
   void retainsOnlyTheEntriesThatAMemberMayNeed() throws Exception {
     Cluster.named("kept-log")
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "1GiB")
+        .set("raft.log_retention_bytes", "1GiB")
         .set("state.flush_bytes", "1MiB")
         .run(this::writeWithAllUpThenWithOneDown);
   }

@@ -82,7 +82,7 @@ class PrimaryDrillIT {
         "async",
         "--set raft.election_timeout_min=2m",
         "--set raft.election_timeout_max=3m",
-        "--set replication.lagging_after=2m",
+        "--set replication.lag_threshold=2m",
         "--set replication.max_lag=3m",
         "--set replication.replica_timeout=4m");
     nft("add table inet drill");

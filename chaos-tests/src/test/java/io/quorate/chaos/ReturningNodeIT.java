@@ -22,7 +22,7 @@ class ReturningNodeIT {
       new SharedCluster(
           Cluster.named("returning-node")
               .set("raft.log_segment_size", "4MiB")
-              .set("raft.log_keep_bytes", "8MiB")
+              .set("raft.log_retention_bytes", "8MiB")
               .set("state.flush_bytes", "1MiB"));
 
   private final Cluster cluster = SHARED.get();

@@ -42,7 +42,7 @@ class ReturningPrimaryIT {
     Cluster.named("returning-primary")
         .primary("semi-sync")
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .run(
             cluster -> {

@@ -34,7 +34,7 @@ class WitnessIT {
         .set("replication.mode", "semi-sync")
         .set("replication.auto_failover", "true")
         .set("raft.log_segment_size", "4MiB")
-        .set("raft.log_keep_bytes", "8MiB")
+        .set("raft.log_retention_bytes", "8MiB")
         .set("state.flush_bytes", "1MiB")
         .run(
             cluster -> {
@@ -43,7 +43,7 @@ class WitnessIT {
                   warnings(cluster));
               writeBeyondLogRetention(cluster);
               var witness = cluster.node(3);
-              witness.start("node.intended=witness");
+              witness.start("node.role=witness");
               cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2)); // the first start is slower
               Await.until(
                   "the witness becomes a voter",

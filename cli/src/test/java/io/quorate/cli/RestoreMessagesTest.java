@@ -88,7 +88,7 @@ class RestoreMessagesTest {
           node: {name: n1, data_dir: %s}
           listen: {grpc_port: %d, raft_port: %d, http_port: %d}
           members: [n1=127.0.0.1:%2$d]
-          membership.found_after: 0s
+          membership.bootstrap_delay: 0s
           election.warm_up: false
           """
               .formatted(

@@ -77,8 +77,8 @@ public record ClusterStatus(
    * Describes the state of scheduled backups. Current errors appear in {@link
    * ClusterStatus#warnings}. Immutable.
    *
-   * @param repository the value of {@code backup.to}
-   * @param interval the value of {@code backup.every}
+   * @param repository the value of {@code backup.repository}
+   * @param interval the value of {@code backup.interval}
    * @param latestId the ID of the latest restorable backup on the cluster's timeline; empty if none
    *     is known
    * @param age the age of the latest backup; empty if none is known

@@ -6,7 +6,7 @@ public enum ReplicaState {
   CONNECTED,
   /** The replica is receiving a checkpoint, or has not caught up since it joined. */
   SYNCING,
-  /** The replica lags by more than {@code replication.lagging_after}. */
+  /** The replica lags by more than {@code replication.lag_threshold}. */
   LAGGING,
   /**
    * The replica's connection is broken, or the replica has been unresponsive for longer than {@code

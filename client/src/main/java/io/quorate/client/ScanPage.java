@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param kvs the records, in key order
  * @param next the token for the next page of the same snapshot; empty on the last page. The token
- *     is valid only on the node that issued it, for {@code reads.pinned_rest} (60 seconds by
+ *     is valid only on the node that issued it, for {@code reads.cursor_timeout} (60 seconds by
  *     default).
  * @param header the response header, which identifies the node that served the read and how fresh
  *     its data was

@@ -4,6 +4,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.Node;
 import io.quorate.server.raft.EpochConfirmation;
 import io.quorate.store.DurableFiles;
@@ -44,10 +45,10 @@ public final class EmbeddedNodeBuilder {
       Map.ofEntries(
           Map.entry("preset", "ci"),
           Map.entry("disk.ballast_bytes", "0"),
-          Map.entry("election.handover_timeout", "1s"),
+          Map.entry("election.transfer_timeout", "1s"),
           Map.entry("election.warm_up", "false"));
 
-  private final Map<String, String> settings = new TreeMap<>(DEFAULTS);
+  private final Map<String, String> settings = new TreeMap<>();
   private @Nullable Path dataDir;
   private @Nullable String joinAddress;
 
@@ -225,11 +226,12 @@ public final class EmbeddedNodeBuilder {
    */
   private NodeConfig config(Path directory) throws IOException {
     Map<String, String> effective = new TreeMap<>(settings);
+    DEFAULTS.forEach((key, value) -> putDefault(effective, key, value));
     effective.put("node.data_dir", directory.toString());
     effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
     if (!effective.containsKey("listen.base_port")) {
       effective.putAll(FreePorts.of(effective.getOrDefault(HOST, "127.0.0.1")));
-      effective.putIfAbsent("membership.found_after", "0s"); // no peer knows these ports yet
+      putDefault(effective, "membership.bootstrap_delay", "0s"); // no peer knows these ports yet
     }
     if (joinAddress != null) {
       effective.put(MEMBERS, fetchNodeName(joinAddress) + "=" + joinAddress);
@@ -240,6 +242,13 @@ public final class EmbeddedNodeBuilder {
     }
     effective.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());
     return NodeConfig.load(null, Map.of(), effective);
+  }
+
+  /** Sets a key unless the caller has set it under its current or former name. */
+  private static void putDefault(Map<String, String> settings, String key, String value) {
+    if (!settings.containsKey(RenamedSettings.formerName(key))) {
+      settings.putIfAbsent(key, value);
+    }
   }
 
   private static String fetchNodeName(String address) {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class BackupScheduleTest {
   @Test
-  void rejectsAReportUrlWithoutAScheme() {
-    var builder = Quorate.embedded().set("backup.report_url", "hc-ping.com/check");
+  void rejectsAPingUrlWithoutAScheme() {
+    var builder = Quorate.embedded().set("backup.ping_url", "hc-ping.com/check");
     var failure = assertThrows(RuntimeException.class, () -> builder.start().close());
     assertTrue(String.valueOf(failure.getMessage()).contains("https://"), failure::toString);
   }
@@ -43,9 +43,9 @@ class BackupScheduleTest {
     Files.createFile(repository.resolve("LOCK"));
     try (var node =
         Quorate.embedded()
-            .set("backup.to", repository.toString())
-            .set("backup.every", "1m")
-            .set("backup.report_url", "http://127.0.0.1:" + monitor.getAddress().getPort())
+            .set("backup.repository", repository.toString())
+            .set("backup.interval", "1m")
+            .set("backup.ping_url", "http://127.0.0.1:" + monitor.getAddress().getPort())
             .start()) {
       assertEquals(true, notified.await(60, TimeUnit.SECONDS));
       var status = node.client().admin().status().backup().orElseThrow();

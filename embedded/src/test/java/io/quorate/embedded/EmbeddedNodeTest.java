@@ -57,6 +57,13 @@ class EmbeddedNodeTest {
   }
 
   @Test
+  void aFormerSettingNameOverridesAnEmbeddedDefault() {
+    try (var node = Quorate.embedded().set("election.handover_timeout", "2s").start()) {
+      assertTrue(node.isLeader());
+    }
+  }
+
+  @Test
   void dataInAnExplicitDirectorySurvivesARestart(@TempDir Path dataDir) {
     try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       node.client().kv().put(KEY, VALUE);
@@ -314,7 +321,7 @@ class EmbeddedNodeTest {
               .name("n2")
               .dataDir(dataDir)
               .join(first.address())
-              .set("node.intended", "learner"); // a 2-voter leader cannot remove it alone
+              .set("node.role", "learner"); // a 2-voter leader cannot remove it alone
       second.start().close();
       first.client().admin().removeNode("n2", true);
       var failure = assertThrows(RuntimeException.class, second::start);

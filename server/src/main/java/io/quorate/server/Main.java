@@ -82,9 +82,6 @@ public final class Main {
       System.err.println(e.getMessage());
       return 2;
     }
-    if (!config.warnings().isEmpty()) {
-      LOG.warn("{}", String.join("; ", config.warnings()));
-    }
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(
           "other machines cannot reach this node at {}: set advertise_host, or start it once the"

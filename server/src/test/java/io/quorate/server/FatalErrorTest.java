@@ -132,7 +132,7 @@ class FatalErrorTest {
           Integer.toString(http.getLocalPort()),
           "members",
           name + "=127.0.0.1:" + grpc.getLocalPort(),
-          "membership.found_after",
+          "membership.bootstrap_delay",
           "0s",
           "election.warm_up",
           "false");

@@ -53,7 +53,7 @@ public final class ClusterBuilder {
     // At its default size, the ballast file would account for most of a test's disk writes.
     settings.put("disk.ballast_bytes", "1MiB");
     // The leak check after a test has to wait until the views of abandoned scans expire.
-    settings.put("reads.pinned_rest", "10s");
+    settings.put("reads.cursor_timeout", "10s");
     // Nodes restart often in these tests, so the warm-up would only waste CPU time.
     settings.put("election.warm_up", "false");
   }

@@ -5,6 +5,7 @@ import io.quorate.chaos.Report;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.Ports;
+import io.quorate.server.config.RenamedSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -109,7 +110,14 @@ public final class ClusterNode {
     command.addAll(ServerJar.command(launch.heap(), launch.jvm(), program));
     command.addAll(List.of("--config", files.config().toString()));
     command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
-    launch.settings().forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    for (var setting : launch.settings().entrySet()) {
+      // Another build may predate the renaming of a key. Every build accepts the former name.
+      var key =
+          program.jar().isPresent()
+              ? RenamedSettings.formerName(setting.getKey())
+              : setting.getKey();
+      command.addAll(List.of("--set", key + "=" + setting.getValue()));
+    }
     for (var setting : settings) {
       command.addAll(List.of("--set", setting));
     }

@@ -26,7 +26,7 @@ public record NodeFiles(Path directory) {
     var text =
         """
         cluster: quorate
-        node: {name: %s, data_dir: "%s", intended: voter}
+        node: {name: %s, data_dir: "%s"}
         listen: {host: %s, base_port: %d}
         advertise_host: %s
         members: [%s]

@@ -122,9 +122,9 @@ public record Scenario(
             .in(directory())
             .program(program)
             .set("raft.log_segment_size", "4MiB")
-            .set("raft.log_keep_bytes", "8MiB")
+            .set("raft.log_retention_bytes", "8MiB")
             .set("state.flush_bytes", "256KiB")
-            .set("transfer.rate_bytes_per_second", "2MiB");
+            .set("snapshot.rate_bytes_per_second", "2MiB");
     settings.forEach(builder::set);
     nemeses().forEach(nemesis -> builder.allowErrors(nemesis.errors().toArray(String[]::new)));
     resources.configure(builder);

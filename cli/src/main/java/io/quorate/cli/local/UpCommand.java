@@ -48,7 +48,7 @@ public final class UpCommand extends Subcommand {
 
   /** Matches the settings that have a different value on each node. */
   private static final Pattern PER_NODE_SETTINGS =
-      Pattern.compile("node\\.(name|data_dir|intended)|listen\\..*port");
+      Pattern.compile("node\\.(name|data_dir|role|intended)|listen\\..*port");
 
   /**
    * Matches the settings derived from the topology. If they were overridden, a node that lost its

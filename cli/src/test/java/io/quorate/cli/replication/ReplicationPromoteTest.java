@@ -198,7 +198,7 @@ class ReplicationPromoteTest {
     settings.put("node.name", name);
     settings.put("node.data_dir", directory.resolve(name).toString());
     settings.put("preset", "ci");
-    settings.put("membership.found_after", "0s");
+    settings.put("membership.bootstrap_delay", "0s");
     settings.put("replication.mode", "async");
     settings.put("replication.role", primary.isEmpty() ? "primary" : "replica");
     if (!primary.isEmpty()) {

@@ -61,7 +61,7 @@ public final class NodeConfigFile {
     settings.put("cluster", cluster.name());
     settings.put("node.name", node.name());
     settings.put("node.data_dir", node.data().toString());
-    settings.put("node.intended", node.intended().configName());
+    settings.put("node.role", node.intended().configName());
     settings.put("listen.host", LocalNode.HOST);
     settings.put("listen.base_port", Integer.toString(node.basePort()));
     settings.put("advertise_host", LocalNode.HOST);

@@ -59,7 +59,7 @@ class ClusterFileTest {
         node:
           name: "n3"
           data_dir: "/tmp/a b/n3/data"
-          intended: "learner"
+          role: "learner"
         listen:
           host: "127.0.0.1"
           base_port: 7420
@@ -81,6 +81,13 @@ class ClusterFileTest {
     assertTrue(text.contains("\npreset: \"wan\"\n"), text);
     assertTrue(text.contains("\n  host: \"0.0.0.0\"\n  base_port: 7400\n"), text);
     assertTrue(text.contains("\nlog:\n  keep: \"2h\"\n  max_bytes: 1024\n"), text);
+  }
+
+  @Test
+  void aSettingReplacesTheValueSavedUnderItsFormerName() {
+    var file = ClusterFile.of(directory, 1, 0, 7400, Map.of("backup.keep", "3"));
+    var added = Map.of("backup.retention", "5");
+    assertEquals(added, file.withSettings(added, List.of()).settings());
   }
 
   @Test

@@ -324,10 +324,10 @@ public final class BackupScheduler implements AutoCloseable {
           HttpRequest.newBuilder(URI.create(config.pingUrl())).timeout(REPORT_TIMEOUT).build();
       int status = client.send(request, BodyHandlers.discarding()).statusCode();
       if (status >= 400) {
-        LOG.warn("the backup succeeded, but backup.report_url returned status {}", status);
+        LOG.warn("the backup succeeded, but backup.ping_url returned status {}", status);
       }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("the backup succeeded, but calling backup.report_url failed: {}", e.toString());
+      LOG.warn("the backup succeeded, but calling backup.ping_url failed: {}", e.toString());
     }
   }
 

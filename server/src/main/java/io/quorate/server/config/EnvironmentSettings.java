@@ -1,12 +1,14 @@
 package io.quorate.server.config;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Extracts settings from environment variables. */
 final class EnvironmentSettings {
@@ -32,12 +34,14 @@ final class EnvironmentSettings {
    */
   static List<RawValue> read(Map<String, String> environment, List<String> problems) {
     Map<String, String> names = new HashMap<>();
-    GuideAliases.names().forEach(name -> names.put(Setting.environmentName(name), name));
+    Stream.of(
+            GuideAliases.names(),
+            ObsoleteSettings.REASONS.keySet(),
+            RenamedSettings.CURRENT_NAMES.keySet())
+        .flatMap(Collection::stream)
+        .forEach(name -> names.put(Setting.environmentName(name), name));
     GuideAliases.FIELDS.forEach(
         (field, name) -> names.put("REPLICATION_" + field.toUpperCase(Locale.ROOT), name));
-    ObsoleteSettings.REASONS
-        .keySet()
-        .forEach(name -> names.put(Setting.environmentName(name), name));
     List<String> keys = SettingCatalog.ALL.stream().map(Setting::environmentName).toList();
     SettingCatalog.ALL.forEach(key -> names.put(key.environmentName(), key.name()));
     List<RawValue> given = new ArrayList<>();

@@ -5,7 +5,7 @@ package io.quorate.server.config;
  * determines the role, so a restart never creates a second primary.
  */
 public enum ReplicationRole {
-  /** No role is set; {@code members} and {@code node.intended} determine the node's role. */
+  /** No role is set; {@code members} and {@code node.role} determine the node's role. */
   NONE,
   /** The node bootstraps a single-node cluster, which replicas then join. */
   PRIMARY,

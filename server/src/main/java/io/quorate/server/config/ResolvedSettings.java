@@ -22,7 +22,7 @@ final class ResolvedSettings {
   /**
    * Creates an empty set of values.
    *
-   * @param warnings warnings about settings that were given but have no effect in this version
+   * @param warnings warnings about settings that have no effect or were given by a former name
    */
   ResolvedSettings(List<String> warnings) {
     this.warnings = warnings;

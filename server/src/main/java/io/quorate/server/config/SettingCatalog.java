@@ -140,7 +140,7 @@ final class SettingCatalog {
           "The name of this node, which must be unique in the cluster.");
   static final Setting<IntendedRole> NODE_ROLE =
       byRole(
-          "node.intended",
+          "node.role",
           SettingTypes.oneOf(IntendedRole.class),
           new DefaultValue.Constant<>(IntendedRole.VOTER),
           new DefaultValue.Derived<>(
@@ -202,7 +202,7 @@ final class SettingCatalog {
               + " error that identifies the primary.");
   static final Setting<Duration> LAG_THRESHOLD =
       constant(
-          "replication.lagging_after",
+          "replication.lag_threshold",
           duration(ms(10), hours(24)),
           seconds(1),
           "The replication lag, as a duration, above which a replica is reported as lagging.");
@@ -248,11 +248,11 @@ final class SettingCatalog {
           new DefaultValue.Constant<>(1_000_000_000L),
           new DefaultValue.Constant<>(1_000_000L),
           "The maximum number of operations retained in the log for offline or lagging nodes,"
-              + " within the limits of raft.log_keep_bytes and raft.log_keep_time. A node that is"
-              + " further behind downloads a checkpoint.");
+              + " within the limits of raft.log_retention_bytes and raft.log_retention_time. A node"
+              + " that is further behind downloads a checkpoint.");
   static final Setting<Duration> CORRUPT_CHECK_INTERVAL =
       constant(
-          "replication.compare_interval",
+          "replication.corrupt_check_interval",
           duration(seconds(1), days(1)),
           minutes(1),
           "How often members compare the digests of their data while it is changing. A member whose"
@@ -334,7 +334,7 @@ final class SettingCatalog {
               + " rejoin.");
   static final Setting<Duration> BOOTSTRAP_DELAY =
       constant(
-          "membership.found_after",
+          "membership.bootstrap_delay",
           duration(Duration.ZERO, minutes(5)),
           ms(500),
           "How long a node with an empty data directory waits before it bootstraps a single-node"
@@ -351,7 +351,7 @@ final class SettingCatalog {
               + " read into memory in full at startup.");
   static final Setting<Long> LOG_RETENTION_BYTES =
       preset(
-          "raft.log_keep_bytes",
+          "raft.log_retention_bytes",
           bytes(8 * MIB, 1024 * GIB),
           512 * MIB,
           512 * MIB,
@@ -360,11 +360,11 @@ final class SettingCatalog {
               + " further behind downloads a checkpoint.");
   static final Setting<Duration> LOG_RETENTION_TIME =
       constant(
-          "raft.log_keep_time",
+          "raft.log_retention_time",
           duration(minutes(1), days(365)),
           hours(24),
           "The age after which retained log entries may be purged, even if the log is below"
-              + " raft.log_keep_bytes.");
+              + " raft.log_retention_bytes.");
 
   // ---- state ----
 
@@ -449,23 +449,23 @@ final class SettingCatalog {
               + " none.");
   static final Setting<Integer> MAX_CURSORS =
       constant(
-          "reads.max_pinned_pages",
+          "reads.max_cursors",
           integer(1, 10_000),
           64,
           "The maximum number of open scan cursors, each of which pins a snapshot of the state. At"
               + " the limit, the cursor that has been idle longest is closed.");
   static final Setting<Duration> CURSOR_TIMEOUT =
       constant(
-          "reads.pinned_rest",
+          "reads.cursor_timeout",
           duration(seconds(1), hours(24)),
           seconds(60),
           "How long a scan cursor keeps its snapshot after its last page was read.");
 
-  // ---- transfer, disk, housekeeping ----
+  // ---- snapshots, disk, housekeeping ----
 
   static final Setting<Long> SNAPSHOT_RATE =
       constant(
-          "transfer.rate_bytes_per_second",
+          "snapshot.rate_bytes_per_second",
           bytes(0, 1024 * GIB),
           0L,
           "The rate limit for sending checkpoints to other nodes, in bytes per second. 0 means no"
@@ -523,7 +523,7 @@ final class SettingCatalog {
               + " applied exactly once.");
   static final Setting<String> BACKUP_REPOSITORY =
       constant(
-          "backup.to",
+          "backup.repository",
           SettingTypes.LINE,
           "",
           "The repository for scheduled backups: a directory or s3://BUCKET/PREFIX. Scheduled"
@@ -531,14 +531,14 @@ final class SettingCatalog {
               + " nodes need access to it.");
   static final Setting<Duration> BACKUP_INTERVAL =
       constant(
-          "backup.every",
+          "backup.interval",
           duration(minutes(1), days(365)),
           hours(24),
           "The interval between scheduled backups. A backup starts when the newest one reaches this"
               + " age.");
   static final Setting<Integer> BACKUP_RETENTION =
       constant(
-          "backup.keep",
+          "backup.retention",
           integer(0, 1_000_000),
           7,
           "The number of scheduled backups to retain. Manual backups are never deleted. 0 disables"
@@ -560,14 +560,14 @@ final class SettingCatalog {
               + " backups are not encrypted.");
   static final Setting<String> BACKUP_PING_URL =
       constant(
-          "backup.report_url",
+          "backup.ping_url",
           SettingTypes.HTTP_URL,
           "",
           "An HTTP or HTTPS URL that is requested after each successful backup, so that a monitor"
               + " can raise an alert when the requests stop.");
   static final Setting<Duration> LEADER_TRANSFER_TIMEOUT =
       constant(
-          "election.handover_timeout",
+          "election.transfer_timeout",
           duration(ms(100), minutes(5)),
           seconds(5),
           "How long a leader that is shutting down tries to transfer leadership.");
@@ -582,11 +582,12 @@ final class SettingCatalog {
 
   static final Setting<Integer> ELECTION_PRIORITY =
       constant(
-          "election.succession",
+          "election.priority",
           integer(1, 1000),
           100,
-          "The election priority of this node. Among nodes with equally complete logs, the node"
-              + " with the lowest value becomes the next leader.");
+          "The election priority of this node, from 1 (elected first) to 1000 (elected last). Among"
+              + " nodes with equally complete logs, the node with the lowest value becomes the next"
+              + " leader.");
 
   static final Setting<Boolean> WARM_UP =
       preset(

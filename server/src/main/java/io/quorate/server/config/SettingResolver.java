@@ -2,6 +2,7 @@ package io.quorate.server.config;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,12 +28,9 @@ final class SettingResolver {
 
   private SettingResolver(ConfigSources sources) {
     Path path = sources.file();
-    this.flags = GuideAliases.resolve(sources.flags(), problems);
+    this.flags = byKey(sources.flags());
     this.environment = environment(sources, true);
-    this.file =
-        path == null
-            ? Map.of()
-            : GuideAliases.resolve(YamlFile.read(path, problems).values(), problems);
+    this.file = path == null ? Map.of() : byKey(YamlFile.read(path, problems).values());
     Map<String, RawValue> others = environment(sources, false);
     boolean isPrimaryOrReplica =
         isSet(SettingCatalog.REPLICATION_ROLE) || !isSet(SettingCatalog.MEMBERS);
@@ -55,7 +53,14 @@ final class SettingResolver {
   private Map<String, RawValue> environment(ConfigSources sources, boolean prefixed) {
     Map<String, String> variables = new HashMap<>(sources.environment());
     variables.keySet().removeIf(name -> name.startsWith(Setting.ENVIRONMENT_PREFIX) != prefixed);
-    return GuideAliases.resolve(EnvironmentSettings.read(variables, problems), problems);
+    return byKey(EnvironmentSettings.read(variables, problems));
+  }
+
+  /** Returns the values of one source by key, with aliases and former names translated. */
+  private Map<String, RawValue> byKey(Collection<RawValue> source) {
+    Map<String, RawValue> values = new LinkedHashMap<>(GuideAliases.resolve(source, problems));
+    RenamedSettings.translate(values, warnings, problems);
+    return values;
   }
 
   private boolean isSet(Setting<?> key) {
@@ -115,7 +120,7 @@ final class SettingResolver {
    */
   private void addSavedSettings(ResolvedSettings others, List<RawValue> settings) {
     if (!settings.isEmpty()) {
-      configured = new LinkedHashMap<>(GuideAliases.resolve(settings, problems));
+      configured = byKey(settings);
       String dataDirKey = SettingCatalog.NODE_DATA_DIR.name();
       configured.put(
           dataDirKey,

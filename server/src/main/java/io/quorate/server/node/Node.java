@@ -146,6 +146,7 @@ public final class Node implements AutoCloseable {
    * client reads and writes.
    */
   public Node(NodeConfig config, UnaryOperator<KvApi> kvDecorator) throws IOException {
+    config.warnings().forEach(LOG::warn);
     try (var _ = fatalErrors.enter()) {
       this.config = config;
       this.kvDecorator = kvDecorator;

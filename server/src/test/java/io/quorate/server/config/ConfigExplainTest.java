@@ -37,10 +37,10 @@ class ConfigExplainTest {
 
   @Test
   void showsTheSourceOfEveryValue() {
-    String text = explain(Map.of("raft.log_keep_time", "12h"), MIB);
+    String text = explain(Map.of("raft.log_retention_time", "12h"), MIB);
     assertRow(text, "cluster", "shop", "QUORATE_CLUSTER");
     assertRow(text, "node.name", "n1", file + ":2");
-    assertRow(text, "raft.log_keep_time", "12h", "--set raft.log_keep_time");
+    assertRow(text, "raft.log_retention_time", "12h", "--set raft.log_retention_time");
     assertRow(text, "raft.election_timeout_max", "300ms", "preset lan");
     assertRow(text, "listen.raft_port", "7401", "listen.base_port + 1");
     assertRow(text, "advertise_host", "127.0.0.1", "listen.host");

@@ -159,12 +159,12 @@ class NodeConfigTest {
         "limits.value_bytes        | 2MiB   | a size from 1B to 1MiB",
         "limits.value_bytes        | 1MB    | units B, KiB, MiB, GiB, TiB",
         "raft.log_segment_size     | 256MiB | a size from 4MiB to 128MiB",
-        "raft.log_keep_bytes       | 99999999999999TiB | a size from 8MiB",
+        "raft.log_retention_bytes  | 99999999999999TiB | a size from 8MiB",
         "listen.base_port          | 70000  | an integer from 1 to 65533",
         "listen.grpc_port          | http   | an integer from 1 to 65535",
         "insecure                  | yes    | true or false",
         "preset                    | LAN    | one of lan, wan, ci",
-        "node.intended             | leader | one of voter, learner",
+        "node.role                 | leader | one of voter, learner",
         "node.name                 | a b    | a name of 1 to 63",
         "listen.host               | h:7400 | or an IP address, without port",
         "advertise_host            | my_host | a host name of letters, digits, '-' and '.'",
@@ -221,7 +221,7 @@ class NodeConfigTest {
         "raft.election_timeout_max   | 150ms  | must be above raft.election_timeout_min 150ms",
         "raft.heartbeat_interval     | 75ms   | must be below half of raft.election_timeout_min"
             + " 150ms",
-        "state.flush_bytes           | 1GiB   | must be at most raft.log_keep_bytes 512MiB",
+        "state.flush_bytes           | 1GiB   | must be at most raft.log_retention_bytes 512MiB",
         "listen.http_port            | 7401   | listen.raft_port uses the same port",
         "members                     | n1=127.0.0.1:9 | lists this node at 127.0.0.1:9, but the"
             + " node advertises 127.0.0.1:7400",
@@ -271,19 +271,19 @@ class NodeConfigTest {
   @Test
   void requiresRetentionOfAtLeastTwoSegments() {
     Map<String, String> both = with("raft.log_segment_size", "64MiB");
-    both.put("raft.log_keep_bytes", "100MiB");
+    both.put("raft.log_retention_bytes", "100MiB");
     List<String> problems = problems(null, NO_ENVIRONMENT, both);
     assertEquals(1, problems.size(), problems.toString());
     assertTrue(
-        problems.getFirst().contains("must be at most half of raft.log_keep_bytes 100MiB"),
+        problems.getFirst().contains("must be at most half of raft.log_retention_bytes 100MiB"),
         problems.getFirst());
   }
 
   @Test
   void rejectsAnInitialMemberThatIsALearner() {
     Map<String, String> both = with("members", "n1=127.0.0.1:7400");
-    both.put("node.intended", "learner");
-    assertProblem(problems(null, NO_ENVIRONMENT, both), "node.intended: must be voter");
+    both.put("node.role", "learner");
+    assertProblem(problems(null, NO_ENVIRONMENT, both), "node.role: must be voter");
   }
 
   @ParameterizedTest

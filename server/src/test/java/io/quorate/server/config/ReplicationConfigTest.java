@@ -247,7 +247,7 @@ class ReplicationConfigTest {
                         QUORATE_REPLICATION_ROLE=replica
                         QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:1
                         QUORATE_MEMBERS=a=127.0.0.1:1
-                        QUORATE_NODE_INTENDED=voter
+                        QUORATE_NODE_ROLE=voter
                         """))
             .problems();
     assertEquals(2, problems.size(), problems.toString());

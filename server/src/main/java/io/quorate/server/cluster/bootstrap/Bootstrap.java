@@ -104,7 +104,7 @@ public final class Bootstrap {
           > HELLO_TIMEOUT.toNanos()) { // shorter waits are not logged
         reportWaiting(
             "the data directory is empty; waiting for an existing cluster to contact this node, and"
-                + " bootstrapping a new cluster if none does within membership.found_after");
+                + " bootstrapping a new cluster if none does within membership.bootstrap_delay");
       }
       Thread.sleep(10);
     }

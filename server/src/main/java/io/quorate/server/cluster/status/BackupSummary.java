@@ -36,7 +36,7 @@ final class BackupSummary {
             .setFailures(reports.stream().mapToLong(BackupStatus::getFailures).sum()));
     if (freshest.getAgeMs() > OVERDUE * freshest.getIntervalMs()) {
       status.addWarnings(
-          "a backup is overdue: the latest one, %s, is older than backup.every allows"
+          "a backup is overdue: the latest one, %s, is older than backup.interval allows"
               .formatted(freshest.getLatestId()));
     }
     for (NodeStatus node : scheduling) {

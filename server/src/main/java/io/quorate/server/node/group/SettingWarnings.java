@@ -64,7 +64,7 @@ final class SettingWarnings {
     List<String> warnings = new ArrayList<>();
     if (witness != (config.node().role() == IntendedRole.WITNESS)) {
       warnings.add(
-          "replication.role and node.intended are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
+          "replication.role and node.role are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
     }
     Optional<ReplicationModeStatus> effective = writeQuorum.get();

@@ -341,7 +341,7 @@ class BootstrapTest {
     n1.bootstrap.onListening(Duration.ofSeconds(20));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
-      await().until(() -> n1.bootstrap.reason().contains("membership.found_after"));
+      await().until(() -> n1.bootstrap.reason().contains("membership.bootstrap_delay"));
       n1.state.onPeerConnected("group", "n2:0");
       assertEquals("group", started.get(20, TimeUnit.SECONDS).groupId());
     }
