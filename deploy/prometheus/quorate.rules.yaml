@@ -21,15 +21,15 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is disconnected"
           description: "The replica and the leader have had no contact for replication.replica_timeout."
-      - alert: QuorateDataDiffers
-        expr: max by (cluster, node) (quorate_data_differs) > 0
+      - alert: QuorateDataDivergent
+        expr: max by (cluster, node) (quorate_data_divergent) > 0
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.node }} differs from that of other nodes"
           description: "Run quorate status to see when it diverged and how to repair it. See docs/guides/consistency-checks.md."
-      - alert: QuorateWritesAtRisk
+      - alert: QuorateUnreplicatedWrites
         # -1 means that the duration is unknown, for example after the leader has restarted.
-        expr: max by (cluster) (quorate_at_risk_seconds) > 10 or max by (cluster) (quorate_at_risk_seconds == -1)
+        expr: max by (cluster) (quorate_unreplicated_seconds) > 10 or max by (cluster) (quorate_unreplicated_seconds == -1)
         labels: {severity: warning}
         annotations:
           summary: "Acknowledged writes are stored on only one disk"

@@ -81,7 +81,7 @@ record Leaks(double views, double pinned, double threads) {
   private static Leaks parse(String metrics) {
     return new Leaks(
         value(metrics, "quorate_state_views"),
-        value(metrics, "quorate_reads_pinned"),
+        value(metrics, "quorate_cursors_open"),
         value(metrics, "jvm_threads_live_threads"));
   }
 

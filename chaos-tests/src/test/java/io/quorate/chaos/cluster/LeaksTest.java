@@ -23,7 +23,7 @@ class LeaksTest {
   @BeforeEach
   void bind() {
     metrics.openViews(() -> views);
-    metrics.pinnedPages(() -> 0);
+    metrics.cursors(() -> 0);
   }
 
   @AfterEach

@@ -170,7 +170,7 @@ public final class Metrics implements AutoCloseable {
   public void peerConnections(
       Consensus replicator, Function<String, Optional<Duration>> roundTrip) {
     MultiGauge seconds =
-        MultiGauge.builder("quorate.link.round.trip.seconds")
+        MultiGauge.builder("quorate.peer.round.trip.seconds")
             .description("Minimum round-trip time to the peer during the last minute")
             .register(registry);
     refreshRoundTrips =
@@ -241,34 +241,33 @@ public final class Metrics implements AutoCloseable {
   /**
    * Registers the gauges for acknowledged writes that would be lost if this node's disk failed.
    *
-   * @param atRisk supplies those writes, or empty if there are none or this node is not the leader
+   * @param writes supplies those writes, or empty if there are none or this node is not the leader
    */
-  public void atRisk(Supplier<Optional<UnreplicatedWrites>> atRisk) {
+  public void unreplicatedWrites(Supplier<Optional<UnreplicatedWrites>> writes) {
     gauge(
-        "quorate.at.risk.operations",
+        "quorate.unreplicated.operations",
         "Acknowledged writes that this leader has not replicated to any reachable member",
-        () -> atRisk.get().map(UnreplicatedWrites::getOperations).orElse(0L));
+        () -> writes.get().map(UnreplicatedWrites::getOperations).orElse(0L));
     gauge(
-        "quorate.at.risk.bytes",
+        "quorate.unreplicated.bytes",
         "Log bytes of the acknowledged writes that are not yet replicated",
-        () -> atRisk.get().map(UnreplicatedWrites::getBytes).orElse(0L));
+        () -> writes.get().map(UnreplicatedWrites::getBytes).orElse(0L));
     gauge(
-        "quorate.at.risk.seconds",
+        "quorate.unreplicated.seconds",
         "Age of the oldest acknowledged write that is not yet replicated; -1 if older than this"
             + " leader's records",
-        () ->
-            atRisk.get().map(risk -> risk.getAgeMs() < 0 ? -1 : risk.getAgeMs() / 1e3).orElse(0.0));
+        () -> writes.get().map(it -> it.getAgeMs() < 0 ? -1 : it.getAgeMs() / 1e3).orElse(0.0));
   }
 
   /**
    * Registers the gauge that shows whether this node's data is known to differ from that of other
    * members.
    */
-  public void differs(BooleanSupplier differs) {
+  public void divergence(BooleanSupplier divergent) {
     gauge(
-        "quorate.data.differs",
+        "quorate.data.divergent",
         "1 if this node's data is known to differ from that of other members",
-        () -> differs.getAsBoolean() ? 1 : 0);
+        () -> divergent.getAsBoolean() ? 1 : 0);
   }
 
   /** Registers the counter of heartbeats that this node has sent to the leader. */
@@ -311,28 +310,31 @@ public final class Metrics implements AutoCloseable {
     return new MeteredReads(reads, registry);
   }
 
-  /** Registers the gauge for the number of scans that hold a pinned snapshot. */
-  public void pinnedPages(IntSupplier pinned) {
-    gauge("quorate.reads.pinned", "Scans that hold a pinned snapshot", pinned::getAsInt);
+  /** Registers the gauge for the number of open scan cursors. */
+  public void cursors(IntSupplier open) {
+    gauge(
+        "quorate.cursors.open",
+        "Open scan cursors, each of which pins a view of the state",
+        open::getAsInt);
   }
 
   /**
-   * Registers the gauge for the number of open snapshots, which are held by scans and by reads in
+   * Registers the gauge for the number of open read views, which are held by scans and by reads in
    * progress.
    */
   public void openViews(IntSupplier open) {
     gauge(
         "quorate.state.views",
-        "Open snapshots of the state; each retains the data overwritten since it was taken",
+        "Open read views of the state; each retains the data overwritten since it was opened",
         open::getAsInt);
   }
 
   /** Registers the counters for checkpoint transfers since the process started. */
-  public void transfers(
+  public void snapshots(
       LongSupplier bytesSent, LongSupplier bytesReceived, LongSupplier completed) {
-    counter("quorate.transfer.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
-    counter("quorate.transfer.received.bytes", "Checkpoint bytes received", bytesReceived);
-    counter("quorate.transfer.completed", "Checkpoints received and installed", completed);
+    counter("quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
+    counter("quorate.snapshot.received.bytes", "Checkpoint bytes received", bytesReceived);
+    counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
   }
 
   /** Registers the backup schedule's meters, unless the node has no schedule. */

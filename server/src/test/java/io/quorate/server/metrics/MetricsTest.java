@@ -192,9 +192,9 @@ class MetricsTest {
     metrics.raft(raft, raft);
     metrics.replication(List::of, () -> value.get(), () -> 0, () -> 0);
     metrics.proposals(() -> value.get(), () -> true);
-    metrics.pinnedPages(() -> value.get());
+    metrics.cursors(() -> value.get());
     metrics.openViews(() -> value.get());
-    metrics.transfers(() -> value.get(), () -> value.get(), () -> value.get());
+    metrics.snapshots(() -> value.get(), () -> value.get(), () -> value.get());
     Map<String, Double> before = values();
     WeakReference<Object> garbage = new WeakReference<>(new Object());
     await()
@@ -228,8 +228,8 @@ class MetricsTest {
         ReplicaStatus.newBuilder().setId("n2").setReplicaState("lagging").setLagMs(2_000).build();
     metrics.replication(() -> List.of(behind), () -> 0, () -> 0, () -> 0);
     metrics.proposals(() -> 0, () -> true);
-    metrics.atRisk(Optional::empty);
-    metrics.differs(() -> false);
+    metrics.unreplicatedWrites(Optional::empty);
+    metrics.divergence(() -> false);
     metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
     String text = metrics.scrape();
     var rules = Files.readString(Path.of("..", "deploy", "prometheus", "quorate.rules.yaml"));
@@ -253,17 +253,17 @@ class MetricsTest {
   void exportsProposalSnapshotTransferAndJvmMetrics() {
     metrics.proposals(() -> 17, () -> true);
     metrics.entryProposed(100, 5000);
-    metrics.pinnedPages(() -> 3);
+    metrics.cursors(() -> 3);
     metrics.openViews(() -> 4);
-    metrics.transfers(() -> 1024, () -> 2048, () -> 1);
+    metrics.snapshots(() -> 1024, () -> 2048, () -> 1);
     assertSample("quorate_proposal_queue_operations" + TAGS, "17.0");
     assertSample("quorate_proposal_entry_operations_sum" + TAGS, "100.0");
     assertSample("quorate_proposal_entry_size_bytes_sum" + TAGS, "5000.0");
-    assertSample("quorate_reads_pinned" + TAGS, "3.0");
+    assertSample("quorate_cursors_open" + TAGS, "3.0");
     assertSample("quorate_state_views" + TAGS, "4.0");
-    assertSample("quorate_transfer_sent_bytes_total" + TAGS, "1024.0");
-    assertSample("quorate_transfer_received_bytes_total" + TAGS, "2048.0");
-    assertSample("quorate_transfer_completed_total" + TAGS, "1.0");
+    assertSample("quorate_snapshot_sent_bytes_total" + TAGS, "1024.0");
+    assertSample("quorate_snapshot_received_bytes_total" + TAGS, "2048.0");
+    assertSample("quorate_snapshot_installed_total" + TAGS, "1.0");
     assertTrue(metrics.scrape().contains("jvm_memory_used_bytes"), "JVM metrics are missing");
     assertTrue(
         metrics.scrape().contains("process_files_open_files"), "process metrics are missing");

@@ -566,13 +566,14 @@ public final class Group implements AutoCloseable {
         node.ratis()::bytesSent,
         replicator.log()::bytesReceived);
     metrics.heartbeats(progress::heartbeats);
-    metrics.atRisk(replicas::atRisk);
-    metrics.differs(() -> consistencyChecker.dispute().isPresent() || state.haltReason() != null);
+    metrics.unreplicatedWrites(replicas::atRisk);
+    metrics.divergence(
+        () -> consistencyChecker.dispute().isPresent() || state.haltReason() != null);
     metrics.proposals(
         proposer::queued, () -> replicator.leadership().ready() && writeRejection().isEmpty());
-    metrics.pinnedPages(reader::pinnedScans);
+    metrics.cursors(reader::pinnedScans);
     metrics.openViews(() -> state.query(Engine::openViews).orElse(0));
-    metrics.transfers(
+    metrics.snapshots(
         node.checkpointBytesSent(), fetcher::downloadedBytes, () -> fetcher.stats().fullSyncs());
   }
 
