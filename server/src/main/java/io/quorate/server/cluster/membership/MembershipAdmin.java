@@ -152,17 +152,19 @@ public final class MembershipAdmin {
   public MembershipReply demote(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
     Reconfiguration.requireLeader(replicator);
-    setIntendedRole(peer.id(), "learner", deadline);
+    registration.requireNotWitness(peer.id());
     reconfiguration.change(
         "demoting " + peer.name(),
         deadline,
         membership -> {
-          if (!membership.voters().contains(peer.id())) {
-            return Optional.empty();
-          }
-          Target target = Target.without(membership, Set.of(peer.id())).plusLearner(peer);
-          check(membership, target, force);
-          return Optional.of(target);
+          Optional<Target> target =
+              membership.voters().contains(peer.id())
+                  ? Optional.of(Target.without(membership, Set.of(peer.id())).plusLearner(peer))
+                  : Optional.empty();
+          target.ifPresent(demoted -> check(membership, demoted, force));
+          // Record the role before the change, or the reconciler would promote the peer again.
+          setIntendedRole(peer.id(), "learner", deadline);
+          return target;
         });
     return reply(peer.name(), start, peer.name() + " is a learner");
   }

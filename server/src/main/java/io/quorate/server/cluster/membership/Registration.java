@@ -175,15 +175,20 @@ public final class Registration {
    * @throws RequestException if the peer is a witness, whose role cannot change
    */
   Optional<CompletableFuture<AppliedCommand>> setIntendedRole(String id, String intended) {
+    requireNotWitness(id);
+    return entry(id)
+        .filter(entry -> !entry.intendedRole().equals(intended))
+        .map(entry -> proposals.propose(with(entry, intended, entry.joining())));
+  }
+
+  /** Rejects a role change for a witness. */
+  void requireNotWitness(String id) {
     if (isWitness(id)) {
       throw RequestException.refused(
           entry(id).orElseThrow().name()
               + " is a witness and has no data, so its role cannot be changed; to remove it, run"
               + " `quorate node remove`");
     }
-    return entry(id)
-        .filter(entry -> !entry.intendedRole().equals(intended))
-        .map(entry -> proposals.propose(with(entry, intended, entry.joining())));
   }
 
   private static RegisterNode with(RegisterNode entry, String intended, boolean joining) {

@@ -816,6 +816,7 @@ class MembershipTest {
   @Test
   void leaderCannotDemoteItself() {
     assertThrows(RequestException.class, () -> admin.demote(A, true, soon()));
+    assertEquals("voter", entry("a").intendedRole());
     assertEquals(Set.of("a", "b", "c"), raft.membership().voters());
   }
 
