@@ -239,7 +239,16 @@ public final class WriteConcerns {
   private RequestException notMet(Concern concern, long index, int members) {
     List<String> acknowledgedBy =
         names(consensus.membership(), withData(tracker.membersWith(index, concern.getApplied())));
-    int required = concern.getKind() == Concern.Kind.MEMBERS ? concern.getMembers() : members;
+    int counted =
+        consensus.replicas().isPresent()
+            ? members
+            : withData(consensus.membership().voters()).size();
+    int required =
+        switch (concern.getKind()) {
+          case MEMBERS -> concern.getMembers();
+          case MAJORITY -> counted / 2 + 1;
+          case ALL, LOCAL, DEFAULT, UNRECOGNIZED -> members;
+        };
     return new RequestException(
         Error.newBuilder()
             .setCode(ErrorCode.CONCERN_NOT_MET)

@@ -167,4 +167,15 @@ class WriteConcernsTest {
       assertTrue(error.getMessage().contains("required 3"), error::getMessage);
     }
   }
+
+  @Test
+  void anUnmetMajorityReportsTheSizeOfAMajority() {
+    var concerns = new WriteConcerns(group, new ReplicationTracker(Runnable::run), _ -> false);
+    var met =
+        concerns.await(
+            concern(Concern.Kind.MAJORITY, 0, true), 7, Deadline.after(Duration.ofMillis(1)));
+    var failed = assertThrows(ExecutionException.class, met::get);
+    Error error = assertInstanceOf(RequestException.class, failed.getCause()).error();
+    assertEquals(2, error.getRequiredMembers());
+  }
 }
