@@ -115,7 +115,7 @@ public final class WriteForwarder implements WriteApi {
                 RequestException.overloaded(
                     20,
                     "too many writes are being forwarded to the leader; the limit is "
-                        + MAX_WRITES)));
+                        + (tooMany ? MAX_WRITES + " writes" : (MAX_BYTES >> 20) + " MiB"))));
       } else {
         Deadline deadline = Deadline.ofRequest(request.getTimeoutMs()).orEarlier(call.deadline());
         ForwardedWrite write = new ForwardedWrite(request, deadline, replyExecutor);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
@@ -16,6 +17,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
@@ -29,6 +31,7 @@ import io.quorate.server.transport.peer.FakeGroup;
 import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -307,5 +310,15 @@ class WriteForwarderTest {
     group.becomeFollower("c", 6);
     waiting.forEach(CompletableFuture::join);
     assertFalse(forward(0).isCompletedExceptionally());
+  }
+
+  @Test
+  void namesTheByteLimitWhenItIsExceeded() {
+    var put = Put.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));
+    var write = WriteRequest.newBuilder().setOperation(Operation.newBuilder().setPut(put)).build();
+    group.becomeFollower("", 5);
+    var replies = forwardAll(Collections.nCopies(64, write), Duration.ofSeconds(1));
+    String message = error(replies.getLast()).getMessage();
+    assertTrue(message.endsWith("the limit is 64 MiB"), message);
   }
 }
