@@ -25,12 +25,12 @@ final class ScanStream {
   private final StatusMapper errors;
   private final Duration idleTimeout;
   private final SerialTask task = new SerialTask(Futures.SCANS, this::step);
+  private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private volatile @Nullable PinnedScan scan;
   private volatile @Nullable Throwable failure;
   private volatile long lastProgressAt = System.nanoTime();
 
-  // The following fields are accessed only from step().
-  private boolean closed;
+  // Accessed only from step().
   private boolean unpinned;
 
   ScanStream(SingleRequest<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
@@ -66,7 +66,7 @@ final class ScanStream {
       return;
     }
     PinnedScan source = scan;
-    while (!closed && source != null && failure == null && pages.isReady()) {
+    while (!closed.isDone() && source != null && failure == null && pages.isReady()) {
       try {
         ScanPage page = source.next();
         pages.onNext(page);
@@ -89,34 +89,37 @@ final class ScanStream {
     if (pinned != null && !unpinned) {
       unpinned = true;
       pinned.close();
-      scan = null; // or the last page is retained until the idle check runs
+      scan = null;
     }
-    if (!closed) {
-      closed = true;
+    if (closed.complete(true)) {
       reply.run();
     }
   }
 
+  /** Starts the idle timer. Closing the call cancels it, so that it does not retain the stream. */
   private void scheduleIdleCheck() {
-    long idle = System.nanoTime() - lastProgressAt;
-    CompletableFuture.delayedExecutor(
-            Math.max(1, idleTimeout.toNanos() - idle),
-            TimeUnit.NANOSECONDS,
-            Futures.VIRTUAL_THREADS)
-        .execute(
-            () -> {
-              if (System.nanoTime() - lastProgressAt >= idleTimeout.toNanos()) {
-                failure =
-                    RequestException.of(
-                        ErrorCode.PAGE_EXPIRED,
-                        Outcome.NOT_APPLIED,
-                        "the scan expired because the client read nothing for "
-                            + idleTimeout.toSeconds()
-                            + " s; start a new scan from the last key");
-                task.signal();
-              } else {
-                scheduleIdleCheck();
-              }
-            });
+    long remaining = idleTimeout.toNanos() - (System.nanoTime() - lastProgressAt);
+    Futures.whenDone(
+        closed.copy().completeOnTimeout(false, Math.max(1, remaining), TimeUnit.NANOSECONDS),
+        (_, _) -> {
+          if (!closed.isDone()) {
+            checkIdle();
+          }
+        });
+  }
+
+  private void checkIdle() {
+    if (System.nanoTime() - lastProgressAt < idleTimeout.toNanos()) {
+      scheduleIdleCheck();
+      return;
+    }
+    failure =
+        RequestException.of(
+            ErrorCode.PAGE_EXPIRED,
+            Outcome.NOT_APPLIED,
+            "the scan expired because the client read nothing for "
+                + idleTimeout.toSeconds()
+                + " s; start a new scan from the last key");
+    task.signal();
   }
 }
