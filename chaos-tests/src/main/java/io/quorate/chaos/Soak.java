@@ -73,11 +73,10 @@ public final class Soak {
     var seed = (long) number("--seed", Long.toString(System.nanoTime() & 0xFFFF_FFFFL));
     var first = (int) number("--first", "0");
     var rounds = (int) number("--rounds", Integer.toString(Integer.MAX_VALUE));
-    Nemeses.all().stream()
-        .filter(nemesis -> nemesis.mechanism().missing().isPresent())
-        .forEach(
-            nemesis ->
-                Report.line("NOT TESTED: %s; reason: %s", nemesis, nemesis.mechanism().missing()));
+    for (var nemesis : Nemeses.all()) {
+      var missing = nemesis.mechanism().missing();
+      missing.ifPresent(reason -> Report.line("NOT TESTED: %s; reason: %s", nemesis, reason));
+    }
     for (var round = first;
         round - first < rounds && System.nanoTime() - begin < limit.toNanos();
         round++) {
