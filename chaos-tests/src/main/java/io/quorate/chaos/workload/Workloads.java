@@ -34,6 +34,6 @@ public final class Workloads {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "unknown workload " + name + "; expected one of " + all()));
+                    "unknown workload " + name + "; expected one of " + all().stream().map(Workload::name).toList()));
   }
 }
