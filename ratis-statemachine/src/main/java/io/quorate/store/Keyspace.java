@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
  *          'x' index:8 ordinal:2          → RecordElection (log.proto)
  *          't' epoch:8 term:8             → first index:8
  *          's'                            → Configure (log.proto), with no zero fields
+ *          'p'                            → SetReplicas (log.proto): the in-sync set
  * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4
