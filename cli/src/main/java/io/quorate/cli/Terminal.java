@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import java.io.OutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
@@ -37,15 +36,6 @@ public record Terminal(
    */
   public boolean interactive() {
     return interactiveCheck.getAsBoolean();
-  }
-
-  /**
-   * Returns a non-interactive terminal with empty input and discarded output, for programs that use
-   * CLI code as a library.
-   */
-  public static Terminal headless(Map<String, String> environment) {
-    var discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    return new Terminal(InputStream.nullInputStream(), discard, discard, environment, false);
   }
 
   /**

@@ -3,7 +3,6 @@ package io.quorate.client;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Empty;
@@ -470,32 +469,6 @@ final class FakeCluster implements AutoCloseable {
       page.addKvs(kv);
     }
     return page.build();
-  }
-
-  void scan(FakeNode node, ScanRequest request, StreamObserver<ScanPage> out) {
-    var wrapped = Request.newBuilder().setRead(ReadRequest.newBuilder().setScan(request)).build();
-    var next = request;
-    while (true) {
-      var reaction = react(node, wrapped);
-      if (reaction.error() != null) {
-        out.onError(failure(reaction.error()));
-        return;
-      }
-      if (reaction.responseMode() == ResponseMode.CLOSE) {
-        out.onError(Status.UNAVAILABLE.asRuntimeException());
-        return;
-      }
-      ScanPage page;
-      synchronized (keys) {
-        page = page(node, next);
-      }
-      out.onNext(page);
-      if (page.getNextPage().isEmpty()) {
-        out.onCompleted();
-        return;
-      }
-      next = next.toBuilder().setPage(page.getNextPage()).build();
-    }
   }
 
   static io.grpc.StatusRuntimeException failure(Error error) {

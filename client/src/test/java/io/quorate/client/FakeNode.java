@@ -17,8 +17,6 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.StatusRequest;
 import java.io.IOException;
@@ -280,11 +278,6 @@ final class FakeNode {
           streams.remove(out);
         }
       };
-    }
-
-    @Override
-    public void scan(ScanRequest request, StreamObserver<ScanPage> out) {
-      cluster.scan(FakeNode.this, request, out);
     }
   }
 

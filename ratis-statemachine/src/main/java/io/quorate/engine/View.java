@@ -92,13 +92,6 @@ public final class View implements AutoCloseable {
     return head.applied();
   }
 
-  /**
-   * Returns the cluster time at this view's position, which determines whether leases have expired.
-   */
-  public long timeMs() {
-    return head.timeMs();
-  }
-
   /** Returns the epoch, which increases with every promotion and restore. */
   public long epoch() {
     return head.history().epoch();
@@ -151,11 +144,6 @@ public final class View implements AutoCloseable {
    */
   public ScanSlice scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
-  }
-
-  /** Returns the estimated number of keys. */
-  public long keys() {
-    return state.estimateRecords();
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {

@@ -86,14 +86,6 @@ public final class Snapshot implements StateReader, AutoCloseable {
   }
 
   /**
-   * Returns the estimated number of user keys in the latest state. RocksDB has no estimate for a
-   * snapshot.
-   */
-  public long estimateRecords() {
-    return store.estimateRecords(ColumnFamily.KV);
-  }
-
-  /**
    * Checks that the snapshot is still open, for callers that can serve a request without reading
    * it.
    *

@@ -51,10 +51,6 @@ final class LoadedEngine implements AutoCloseable {
     }
   }
 
-  Engine engine() {
-    return engine;
-  }
-
   long sessionId() {
     return sessionId;
   }

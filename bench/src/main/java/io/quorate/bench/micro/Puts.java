@@ -43,8 +43,4 @@ final class Puts {
   KvOperation.Put to(int key) {
     return new KvOperation.Put(keys[key], values[random.nextInt(VALUES)]);
   }
-
-  Bytes key() {
-    return keys[random.nextInt(KEYS)];
-  }
 }

@@ -9,18 +9,11 @@ import java.io.IOException;
 public final class MalformedHistoryException extends IOException {
   private static final long serialVersionUID = 1;
 
-  private final String source;
   private final long line;
 
   MalformedHistoryException(String source, long line, String reason) {
     super(source + ", line " + line + ": " + reason);
-    this.source = source;
     this.line = line;
-  }
-
-  /** Returns the name of the file or stream that was being read. */
-  public String source() {
-    return source;
   }
 
   /** Returns the 1-based number of the invalid line. */

@@ -12,8 +12,6 @@ import org.slf4j.LoggerFactory;
  * its log or is a witness waits twice as long, so that other nodes start an election first.
  */
 final class ElectionBackoff {
-  static final int MAX_MULTIPLIER = 16;
-
   /** How long one leader must stay in place before the multiplier is halved. */
   static final Duration STABLE_PERIOD = Duration.ofSeconds(15);
 

@@ -515,11 +515,6 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return root.resolve("native");
   }
 
-  /** Returns the ballast file, which reserves disk space for recovery from a full disk. */
-  public Path ballast() {
-    return root.resolve("ballast");
-  }
-
   private static GroupDirectory groupDirectory(Path root, String groupId) {
     return new GroupDirectory(root.resolve("groups").resolve(groupId));
   }

@@ -15,9 +15,6 @@ import java.time.Duration;
  */
 public record DiskSpaceConfig(
     long ballastBytes, long lowBytes, long fullBytes, long marginBytes, Duration pollInterval) {
-  public static final DiskSpaceConfig DEFAULT =
-      new DiskSpaceConfig(128L << 20, 1L << 30, 128L << 20, 64L << 20, Duration.ofSeconds(1));
-
   public DiskSpaceConfig {
     if (ballastBytes < 0 || fullBytes < 0 || marginBytes < 0 || fullBytes > lowBytes) {
       throw new IllegalArgumentException(
