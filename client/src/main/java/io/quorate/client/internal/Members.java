@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.Error;
+import io.quorate.retry.Backoff;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collection;

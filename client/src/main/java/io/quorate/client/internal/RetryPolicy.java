@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.retry.Backoff;
 
 /**
  * Decides which errors are retried and how long to wait before each retry. Confined to the event

@@ -17,6 +17,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
 import io.quorate.proto.v1.Error;
+import io.quorate.retry.Backoff;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.quorate.server.cluster.membership;
 
+import io.quorate.retry.Backoff;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,6 +16,7 @@ import java.util.function.LongSupplier;
 final class MemberBackoff {
   static final Duration INITIAL_DELAY = Duration.ofMillis(500);
   static final Duration MAX_DELAY = Duration.ofSeconds(8);
+  private static final Backoff BACKOFF = new Backoff(INITIAL_DELAY, MAX_DELAY);
 
   private record Pending(String reason, int failures, long notBefore) {}
 
@@ -45,14 +46,8 @@ final class MemberBackoff {
         id,
         (key, last) -> {
           int failures = last == null ? 0 : last.failures;
-          return new Pending(reason, failures + 1, nanoTime.getAsLong() + delayNanos(failures));
+          return new Pending(reason, failures + 1, nanoTime.getAsLong() + BACKOFF.delay(failures));
         });
-  }
-
-  private static long delayNanos(int failures) {
-    long max = MAX_DELAY.toNanos();
-    long delay = Math.min(max, INITIAL_DELAY.toNanos() << Math.min(failures, 10));
-    return delay / 2 + ThreadLocalRandom.current().nextLong(delay / 2 + 1);
   }
 
   /** Clears the peer's entry because its change has completed or is no longer wanted. */

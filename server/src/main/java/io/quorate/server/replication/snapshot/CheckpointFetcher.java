@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.retry.Backoff;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
@@ -266,7 +267,7 @@ public final class CheckpointFetcher implements AutoCloseable {
           throw e;
         }
         node = progress ? node : node + 1;
-        TimeUnit.NANOSECONDS.sleep(backoff.after(failures).toNanos());
+        TimeUnit.NANOSECONDS.sleep(backoff.delay(failures - 1));
       }
     }
   }

@@ -267,14 +267,4 @@ class CheckpointServerTest {
     assertEquals(Duration.ofMillis(500).toNanos(), limiter.reserve(1000, later));
     assertEquals(Duration.ofMillis(1500).toNanos(), limiter.reserve(1, later));
   }
-
-  @Test
-  void backoffDoublesUpToTheMaximumWithJitter() {
-    Backoff backoff = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
-    for (int failures = 1; failures < 100; failures++) {
-      long ceiling = Math.min(1000, 100L << Math.min(failures - 1, 10));
-      long wait = backoff.after(failures).toMillis();
-      assertTrue(wait >= ceiling / 2 && wait <= ceiling, failures + ": " + wait);
-    }
-  }
 }
