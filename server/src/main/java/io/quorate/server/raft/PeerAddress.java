@@ -1,5 +1,7 @@
 package io.quorate.server.raft;
 
+import io.quorate.proto.internal.v1.Identity;
+
 /**
  * The identity and network addresses of a peer.
  *
@@ -10,6 +12,12 @@ package io.quorate.server.raft;
  * @param http the {@code host:port} of the HTTP server; may be empty
  */
 public record PeerAddress(String id, String name, String grpc, String raft, String http) {
+  /** Returns the addresses that a node reported for itself. */
+  public static PeerAddress of(Identity node) {
+    return new PeerAddress(
+        node.getNodeId(), node.getName(), node.getGrpc(), node.getRaft(), node.getHttp());
+  }
+
   /**
    * Returns whether the two peers share a name or a gRPC address, in which case only one of them
    * can be a member. The address matters because a primary that is missing replicas may not know a

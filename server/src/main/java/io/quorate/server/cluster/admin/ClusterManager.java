@@ -180,9 +180,7 @@ public final class ClusterManager implements AutoCloseable {
   }
 
   private void onHello(Identity from) {
-    addressListener.accept(
-        new PeerAddress(
-            from.getNodeId(), from.getName(), from.getGrpc(), from.getRaft(), from.getHttp()));
+    addressListener.accept(PeerAddress.of(from));
     if (replicator.leadership().ready()) {
       threads.execute(
           () -> {

@@ -119,7 +119,7 @@ public final class JoinService {
               + "; upgrade it");
     }
     Membership membership = replicator.membership();
-    PeerAddress address = address(peer);
+    PeerAddress address = PeerAddress.of(peer);
     if (membership.peer(peer.getNodeId()).isEmpty()) {
       if (registration.isRemoved(peer.getNodeId())) {
         return JoinReply.newBuilder()
@@ -180,16 +180,11 @@ public final class JoinService {
                 });
       }
     }
-    var _ = LearnerRemoval.replacedBy(replicator, health, address(peer));
+    var _ = LearnerRemoval.replacedBy(replicator, health, PeerAddress.of(peer));
   }
 
   private GroupSpec prospectiveGroup(Membership membership, PeerAddress peer) {
     GroupSpec group = replicator.origin().with(membership);
     return membership.peer(peer.id()).isPresent() ? group : group.withLearner(peer);
-  }
-
-  private static PeerAddress address(Identity peer) {
-    return new PeerAddress(
-        peer.getNodeId(), peer.getName(), peer.getGrpc(), peer.getRaft(), peer.getHttp());
   }
 }

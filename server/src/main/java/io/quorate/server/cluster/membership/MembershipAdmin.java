@@ -92,8 +92,7 @@ public final class MembershipAdmin {
         throw RequestException.refused(JoinService.removedMessage(peer.getName()));
       }
       JoinService.checkReplacement(replicator, peer, health);
-      reconciler.expect(
-          new PeerAddress(id, peer.getName(), peer.getGrpc(), peer.getRaft(), peer.getHttp()));
+      reconciler.expect(PeerAddress.of(peer));
       Waits.result(
           registration.register(peer, role),
           deadline,
