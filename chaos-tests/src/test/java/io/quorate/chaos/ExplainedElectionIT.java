@@ -148,24 +148,24 @@ class ExplainedElectionIT {
     switch (injected) {
       case KILL -> {
         victim.kill();
-        awaitNewLeader(cluster, victim);
+        cluster.awaitOtherLeader(victim);
         recorded(cluster, term);
         victim.start();
       }
       case PAUSE -> {
         victim.pause();
-        awaitNewLeader(cluster, victim);
+        cluster.awaitOtherLeader(victim);
         victim.resume();
       }
       case LINK_CUT -> {
         network.isolate(victim, cluster.nodes());
-        awaitNewLeader(cluster, victim);
+        cluster.awaitOtherLeader(victim);
         network.heal();
       }
       case DISK_STALL -> {
         var disk = Objects.requireNonNull(disks.get(victim));
         disk.freeze();
-        awaitNewLeader(cluster, victim);
+        cluster.awaitOtherLeader(victim);
         disk.thaw();
       }
       case TRANSFER -> transfer(cluster, victim);
@@ -189,14 +189,6 @@ class ExplainedElectionIT {
           cluster.client().admin().transferLeadership(target, Duration.ofSeconds(20));
           return true;
         },
-        cluster::describe);
-  }
-
-  private static void awaitNewLeader(Cluster cluster, ClusterNode victim) {
-    Await.until(
-        "a node other than " + victim + " is the leader",
-        Cluster.TIMEOUT,
-        () -> cluster.readyLeader().filter(leader -> leader != victim).isPresent(),
         cluster::describe);
   }
 

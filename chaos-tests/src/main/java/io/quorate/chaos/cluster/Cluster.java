@@ -136,6 +136,15 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
+  /** Waits until a node other than the given one is the ready leader. */
+  public void awaitOtherLeader(ClusterNode oldLeader) {
+    Await.until(
+        "a node other than " + oldLeader + " is the leader",
+        TIMEOUT,
+        () -> readyLeader().filter(leader -> leader != oldLeader).isPresent(),
+        this::describe);
+  }
+
   /**
    * Returns the ready leader of the highest term that any node reports, or empty if no such leader
    * responds.

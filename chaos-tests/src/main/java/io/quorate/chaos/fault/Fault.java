@@ -1,9 +1,7 @@
 package io.quorate.chaos.fault;
 
-import io.quorate.chaos.Await;
 import io.quorate.chaos.Report;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
 
@@ -17,7 +15,7 @@ public interface Fault {
     return cluster -> {
       var victim = cluster.leader();
       victim.kill();
-      awaitOtherLeader(cluster, victim);
+      cluster.awaitOtherLeader(victim);
       victim.start();
       cluster.awaitAllServing();
     };
@@ -48,13 +46,5 @@ public interface Fault {
         Report.line("step-down: %s", String.valueOf(e.getMessage()));
       }
     };
-  }
-
-  private static void awaitOtherLeader(Cluster cluster, ClusterNode victim) {
-    Await.until(
-        "a node other than " + victim + " is the leader",
-        Cluster.TIMEOUT,
-        () -> cluster.readyLeader().filter(leader -> leader != victim).isPresent(),
-        cluster::describe);
   }
 }

@@ -103,7 +103,7 @@ public final class Increments {
   }
 
   // A transaction whose comparison failed also counts as applied, but it wrote nothing.
-  private static boolean tookEffect(OperationOutcome resolution) {
+  public static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution
             .result()

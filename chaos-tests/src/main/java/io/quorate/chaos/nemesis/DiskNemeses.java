@@ -89,7 +89,7 @@ final class DiskNemeses {
     var victim = context.reserveLeader();
     disk(context, victim).fill();
     try {
-      context.awaitOtherLeader(victim);
+      context.cluster().awaitOtherLeader(victim);
     } catch (AssertionError e) {
       disk(context, victim).free();
       throw e;
@@ -127,7 +127,7 @@ final class DiskNemeses {
     var victim = context.reserveLeader();
     disk(context, victim).freeze();
     try {
-      context.awaitOtherLeader(victim);
+      context.cluster().awaitOtherLeader(victim);
     } catch (AssertionError e) {
       disk(context, victim).thaw();
       throw e;

@@ -1,6 +1,5 @@
 package io.quorate.chaos.nemesis;
 
-import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.LoopDisk;
@@ -58,14 +57,5 @@ public record NemesisContext(
 
   void release(ClusterNode node) {
     reserved.remove(node);
-  }
-
-  /** Blocks until a node other than the given one is the leader. */
-  void awaitOtherLeader(ClusterNode oldLeader) {
-    Await.until(
-        "a node other than " + oldLeader + " is the leader",
-        Cluster.TIMEOUT,
-        () -> cluster.readyLeader().filter(leader -> leader != oldLeader).isPresent(),
-        cluster::describe);
   }
 }

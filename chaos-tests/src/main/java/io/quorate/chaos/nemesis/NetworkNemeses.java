@@ -60,7 +60,7 @@ final class NetworkNemeses {
     var healer = healAndRelease(context, victim);
     network(context).isolate(victim, context.cluster().nodes());
     try {
-      context.awaitOtherLeader(victim);
+      context.cluster().awaitOtherLeader(victim);
     } catch (AssertionError e) {
       healer.heal();
       throw e;

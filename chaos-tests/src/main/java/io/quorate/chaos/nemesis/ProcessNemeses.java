@@ -95,7 +95,7 @@ final class ProcessNemeses {
     var victim = context.reserveLeader();
     var healer = pause(context, victim);
     try {
-      context.awaitOtherLeader(victim);
+      context.cluster().awaitOtherLeader(victim);
     } catch (AssertionError e) {
       victim.resume();
       throw e;

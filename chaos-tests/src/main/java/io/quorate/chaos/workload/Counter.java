@@ -1,12 +1,12 @@
 package io.quorate.chaos.workload;
 
+import io.quorate.chaos.load.Increments;
 import io.quorate.checker.Checker;
 import io.quorate.checker.Counters;
 import io.quorate.checker.InitialState;
 import io.quorate.client.Compare;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
-import io.quorate.client.OpResult;
 import io.quorate.client.OperationId;
 import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
@@ -146,7 +146,7 @@ public final class Counter implements Workload {
       var resolution = resolve(operation);
       if (resolution.isEmpty()) {
         add.info();
-      } else if (tookEffect(resolution.get())) {
+      } else if (Increments.tookEffect(resolution.get())) {
         add.ok(Completion.NONE);
       } else {
         add.fail();
@@ -168,18 +168,6 @@ public final class Counter implements Workload {
             }
           });
     }
-  }
-
-  // A transaction whose comparison failed also counts as applied, but it wrote nothing.
-  private static boolean tookEffect(OperationOutcome resolution) {
-    return resolution.applied()
-        && resolution
-            .result()
-            .map(
-                result ->
-                    !(result instanceof OpResult.Transaction transaction)
-                        || transaction.succeeded())
-            .orElse(true);
   }
 
   private static void read(Kv kv, String key, Recorder recorder) {
