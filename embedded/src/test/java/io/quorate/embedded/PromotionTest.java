@@ -24,7 +24,6 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -374,17 +373,8 @@ class PromotionTest {
 
   /** Returns the first of three consecutive free ports. */
   private int freePortRange() {
-    for (var port = lastRange + 3; ; port += 3) {
-      try (var first = new ServerSocket(port);
-          var second = new ServerSocket(port + 1);
-          var third = new ServerSocket(port + 2)) {
-        lastRange = port;
-        return Math.min(
-            first.getLocalPort(), Math.min(second.getLocalPort(), third.getLocalPort()));
-      } catch (IOException e) {
-        // Try the next range.
-      }
-    }
+    lastRange = ReplicatedNodes.freePortRange(lastRange + 3);
+    return lastRange;
   }
 
   /** Stops the node and leaves its data directory in the state that a kill would leave it in. */

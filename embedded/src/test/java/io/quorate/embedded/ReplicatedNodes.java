@@ -38,10 +38,18 @@ final class ReplicatedNodes implements AutoCloseable {
     this.directory = directory;
     settings.put("replication.mode", mode);
     for (var port = 22_000; ports.size() < count; port += 3) {
-      if (isFree(port) && isFree(port + 1) && isFree(port + 2)) {
-        ports.put("n" + (ports.size() + 1), port);
-      }
+      port = freePortRange(port);
+      ports.put("n" + (ports.size() + 1), port);
     }
+  }
+
+  /** Returns the first of three consecutive free ports, searching upward in steps of three. */
+  static int freePortRange(int from) {
+    var port = from;
+    while (!isFree(port) || !isFree(port + 1) || !isFree(port + 2)) {
+      port += 3;
+    }
+    return port;
   }
 
   private static boolean isFree(int port) {

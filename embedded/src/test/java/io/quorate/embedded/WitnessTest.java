@@ -9,7 +9,6 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -110,15 +109,7 @@ class WitnessTest {
 
   /** Returns the first of three consecutive free ports. */
   private int freePortRange() {
-    for (var port = lastRange + 3; ; port += 3) {
-      try (var first = new ServerSocket(port);
-          var next = new ServerSocket(port + 1);
-          var last = new ServerSocket(port + 2)) {
-        lastRange = port;
-        return Math.min(first.getLocalPort(), Math.min(next.getLocalPort(), last.getLocalPort()));
-      } catch (IOException e) {
-        // Try the next range.
-      }
-    }
+    lastRange = ReplicatedNodes.freePortRange(lastRange + 3);
+    return lastRange;
   }
 }
