@@ -8,6 +8,11 @@ import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -72,5 +77,25 @@ final class LoadedEngine implements AutoCloseable {
     flusher.close();
     engine.close();
     directory.close();
+  }
+
+  /** A temporary directory that is deleted recursively on close. */
+  private record TemporaryDirectory(Path path) implements AutoCloseable {
+    static TemporaryDirectory create() {
+      try {
+        return new TemporaryDirectory(Files.createTempDirectory("quorate-micro"));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      try {
+        DurableFiles.deleteTree(path);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.Terminal;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -56,5 +57,18 @@ final class PairSource {
     if (!prefix.isEmpty()) throw new IllegalArgumentException("--prefix requires --jrt");
     var lines = LineFormat.of(file.toString(), format, base64);
     return file.equals(STDIN) ? new StreamPairs(terminal.in(), lines) : new FilePairs(file, lines);
+  }
+
+  /** Reads key-value pairs from stdin. The pairs can be read only once. */
+  private record StreamPairs(InputStream in, LineFormat format) implements Pairs {
+    @Override
+    public String name() {
+      return "stdin";
+    }
+
+    @Override
+    public Cursor open() {
+      return new FilePairs.Lines(name(), in, format);
+    }
   }
 }

@@ -165,4 +165,46 @@ public final class LoadRun {
         ? RunResult.UNANSWERED
         : RunResult.DONE;
   }
+
+  /** Tracks how long all operations have been failing. Not thread-safe. */
+  private static final class FailureStreak {
+    private long lastSuccess;
+    private boolean failing;
+    private long since;
+
+    FailureStreak(long startNanos) {
+      lastSuccess = startNanos;
+    }
+
+    void update(Interval interval) {
+      if (interval.operations() > 0) {
+        lastSuccess = interval.to();
+        failing = false;
+      } else if (!failing && interval.errors() > 0) {
+        failing = true;
+        since = Math.max(lastSuccess, interval.oldestFailure());
+      }
+    }
+
+    /**
+     * Returns the time since the first operation of the current failure streak started, or 0 if
+     * operations are not failing.
+     */
+    long nanos(long now) {
+      return failing ? now - since : 0;
+    }
+  }
+
+  /** A clock backed by {@link System#nanoTime}. */
+  private static final class SystemClock implements Clock {
+    @Override
+    public long nanos() {
+      return System.nanoTime();
+    }
+
+    @Override
+    public boolean await(CountDownLatch latch, long deadline) throws InterruptedException {
+      return latch.await(deadline - nanos(), TimeUnit.NANOSECONDS);
+    }
+  }
 }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -322,6 +323,41 @@ public final class DivisionSupervisor implements AutoCloseable {
   public void close() {
     if (thread != null) {
       thread.close();
+    }
+  }
+
+  /**
+   * An exponential backoff between retries that starts at 200 ms and doubles up to 3 s. Not
+   * thread-safe.
+   */
+  private static final class RetryBackoff {
+    private static final long INITIAL_DELAY_MS = 200;
+    private static final long MAX_DELAY_MS = 3_000;
+
+    private long endNanos;
+    private boolean paused;
+    private long nextMs = INITIAL_DELAY_MS;
+
+    /** Records a failed attempt and starts the next delay. */
+    void onFailure(long nowNanos) {
+      endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(nextMs);
+      paused = true;
+      nextMs = Math.min(nextMs * 2, MAX_DELAY_MS);
+    }
+
+    boolean hasElapsed(long nowNanos) {
+      return !paused || nowNanos - endNanos >= 0;
+    }
+
+    /** Returns whether a failure has been recorded since the last reset. */
+    boolean hasFailedBefore() {
+      return nextMs > INITIAL_DELAY_MS;
+    }
+
+    /** Resets the backoff after a success, so that the next delay is the shortest. */
+    void reset() {
+      paused = false;
+      nextMs = INITIAL_DELAY_MS;
     }
   }
 }
