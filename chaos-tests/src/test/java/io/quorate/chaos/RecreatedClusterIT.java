@@ -17,7 +17,7 @@ class RecreatedClusterIT {
 
   @Test
   void newClusterRejectsEveryCallFromAClientOfTheOldOne() throws Exception {
-    Cluster.named("made-anew")
+    Cluster.named("recreated")
         .nodes(1)
         .run(
             cluster -> {

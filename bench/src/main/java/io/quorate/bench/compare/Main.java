@@ -47,7 +47,7 @@ public final class Main {
     var commit = new QuorateBuild(property("commit"), Path.of(property("jar")));
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stopAll(head, commit), "compare-end"));
     var command = "bench/compare " + String.join(" ", arguments);
-    System.exit(new Main(options, command, head, commit).run(Path.of(property("folder"))));
+    System.exit(new Main(options, command, head, commit).run(Path.of(property("directory"))));
   }
 
   private static String property(String name) {
@@ -65,7 +65,7 @@ public final class Main {
 
   /**
    * Runs the comparison and returns the exit code. Both clusters store their data in {@code
-   * folder}, which is kept if a measurement failed.
+   * directory}, which is kept if a measurement failed.
    */
   private int run(Path directory) throws IOException, InterruptedException {
     var output = ProgressLog.reserveStdout();

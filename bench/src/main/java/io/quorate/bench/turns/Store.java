@@ -11,7 +11,7 @@ public interface Store extends AutoCloseable {
 
   /**
    * Starts three nodes that fsync writes before acknowledging them and keep their data in {@code
-   * folder}. Blocks until the cluster accepts writes.
+   * directory}. Blocks until the cluster accepts writes.
    *
    * @throws AssertionError if the cluster does not become writable
    */

@@ -47,10 +47,10 @@ record Leaks(double views, double pinned, double threads) {
    * Blocks until one node has no leaked resources, according to its {@code metrics} in the
    * Prometheus text format.
    */
-  static void awaitNone(String node, Await.Probe<String> metrics, Duration patience) {
+  static void awaitNone(String node, Await.Probe<String> metrics, Duration timeout) {
     Await.until(
         node + " holds no view of its state and at most " + MAX_THREADS + " threads",
-        patience,
+        timeout,
         () -> parse(metrics.call()).isClean(),
         () -> describe(metrics));
   }

@@ -38,7 +38,7 @@ public final class Damage {
 
   /**
    * Flips one bit in the middle of the written part of the newest matching log file under {@code
-   * folder}, so that intact records follow the corrupt one. Returns the file.
+   * directory}, so that intact records follow the corrupt one. Returns the file.
    */
   public static Path flipWritten(Path directory, Pattern name) throws IOException {
     var file = newest(directory, name);

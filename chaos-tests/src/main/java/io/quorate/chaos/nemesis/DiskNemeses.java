@@ -74,8 +74,8 @@ final class DiskNemeses {
     return Stream.concat(base.stream(), Stream.of(more)).toList();
   }
 
-  private static Nemesis of(String name, FaultImpact impact, Nemesis.Injector strike) {
-    return Nemesis.of(name, FaultMechanism.DISK, impact, strike);
+  private static Nemesis of(String name, FaultImpact impact, Nemesis.Injector injector) {
+    return Nemesis.of(name, FaultMechanism.DISK, impact, injector);
   }
 
   private static LoopDisk disk(NemesisContext context, ClusterNode node) {

@@ -10,10 +10,10 @@ import java.util.SplittableRandom;
 final class Steps {
   private static final List<Step> ALL =
       List.of(
-          new Step("wipe-and-found-anew", Steps::wipeAndBootstrap),
+          new Step("wipe-and-bootstrap", Steps::wipeAndBootstrap),
           new Step(
-              "folder-of-the-other-cluster", (installation, _) -> foreignDirectory(installation)),
-          new Step("folders-swapped", Steps::swappedDirectories),
+              "foreign-directory", (installation, _) -> foreignDirectory(installation)),
+          new Step("swapped-directories", Steps::swappedDirectories),
           new Step("another-address", Steps::anotherAddress),
           new Step("all-addresses", Steps::allAddresses),
           new Step("two-clusters-in-one-list", Steps::twoClustersInOneList),

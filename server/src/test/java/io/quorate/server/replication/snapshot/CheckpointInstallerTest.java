@@ -49,7 +49,7 @@ class CheckpointInstallerTest {
   private StagedCheckpoint staged;
 
   @BeforeEach
-  void fetchANewStateBesideAnOldOne() throws Exception {
+  void fetchNewStateWhileOldStateExists() throws Exception {
     senderStore = createStore(new StateDirectory(temp.resolve("sender/state")), "new", NEW);
     sender =
         new SendingNode(
