@@ -139,8 +139,8 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Derives the value for a key: the key itself, followed by incompressible pseudorandom text seeded
-   * by the key.
+   * Derives the value for a key: the key itself, followed by incompressible pseudorandom text
+   * seeded by the key.
    */
   private record Payload(int bytes) implements UnaryOperator<String> {
     private static final char[] LETTERS =

@@ -11,8 +11,7 @@ final class Steps {
   private static final List<Step> ALL =
       List.of(
           new Step("wipe-and-bootstrap", Steps::wipeAndBootstrap),
-          new Step(
-              "foreign-directory", (installation, _) -> foreignDirectory(installation)),
+          new Step("foreign-directory", (installation, _) -> foreignDirectory(installation)),
           new Step("swapped-directories", Steps::swappedDirectories),
           new Step("another-address", Steps::anotherAddress),
           new Step("all-addresses", Steps::allAddresses),

@@ -34,6 +34,9 @@ public final class Workloads {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "unknown workload " + name + "; expected one of " + all().stream().map(Workload::name).toList()));
+                    "unknown workload "
+                        + name
+                        + "; expected one of "
+                        + all().stream().map(Workload::name).toList()));
   }
 }

@@ -68,7 +68,9 @@ public enum Bug {
     @Override
     public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
       return request.getOptions().getConsistency() == Consistency.BOUNDED
-          ? delegate.read(ChangedReads.weakened(request), context).thenApply(ClaimedFreshness::fresh)
+          ? delegate
+              .read(ChangedReads.weakened(request), context)
+              .thenApply(ClaimedFreshness::fresh)
           : delegate.read(request, context);
     }
 

@@ -369,7 +369,8 @@ class BootstrapTest {
   void wipedSoleMemberDoesNotOverruleMembersWithData() throws Exception {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1"), "new");
     n1.identity.enter(
-        new GroupSpec("recreated", 1, List.of(new GroupSpec.Member("new", "n1", "n1:0", "", "", true))));
+        new GroupSpec(
+            "recreated", 1, List.of(new GroupSpec.Member("new", "n1", "n1:0", "", "", true))));
     Node n2 = new Node(BootstrapDecisionTest.profile("n2", "n1"), "n2");
     n2.identity.enter(group("ours"));
     n2.identity.recordInitialMembers(List.of("n1=n1:0"));
