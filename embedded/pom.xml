@@ -37,6 +37,21 @@
   </dependencies>
   <build>
     <plugins>
+      <!-- The build fails if the Javadoc of the public API is incomplete or malformed. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-Xdoclint:all/protected</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- Uses a single JVM, because tests restart nodes on fixed ports that a parallel JVM could take in the meantime. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
