@@ -37,7 +37,7 @@ public final class Upgrade {
     removed.start();
     cluster.awaitAllServing();
     removed.kill();
-    cluster.client().admin().removeNode(removed.name(), true);
+    cluster.client().admin().forceRemoveNode(removed.name());
     var load = Load.start(cluster.client(), WRITERS);
     try (load) {
       load.awaitAcknowledged(WRITES_PER_STEP);

@@ -145,7 +145,7 @@ class ConsistencyCheckIT {
 
   private static ScrubReport scrub(Cluster cluster) {
     var admin = cluster.client().admin();
-    var begun = admin.startScrub("");
+    var begun = admin.startScrub();
     return begun.result() != ScrubReport.Result.RUNNING
         ? begun
         : Await.value(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.DataLoss;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -142,7 +143,9 @@ class DivergedHistoryIT {
           Cluster.TIMEOUT,
           () -> !replication.planPromotion(node.name()).done(),
           () -> node.log().tail(10));
-      assertEquals(node.name(), replication.promote(node.name(), acceptLoss).to());
+      assertEquals(
+          node.name(),
+          replication.promote(node.name(), acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT).to());
     }
   }
 

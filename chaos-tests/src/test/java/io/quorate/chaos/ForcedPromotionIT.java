@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
+import io.quorate.client.DataLoss;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -135,7 +136,7 @@ class ForcedPromotionIT {
         Cluster.TIMEOUT,
         () -> {
           try (var client = cluster.clientBuilder().build()) {
-            done.set(client.replication().promote(replica.address(), false));
+            done.set(client.replication().promote(replica.address()));
             throw new AssertionError("promotion succeeded without accepting data loss: " + done);
           } catch (UnsafeOperationException rejection) {
             assertTrue(String.valueOf(rejection.getMessage()).contains("may be lost"));
@@ -144,7 +145,7 @@ class ForcedPromotionIT {
             return false;
           }
           try (var client = cluster.clientBuilder().build()) {
-            done.set(client.replication().promote(replica.address(), true));
+            done.set(client.replication().promote(replica.address(), DataLoss.ACCEPT));
           }
           return true;
         },

@@ -116,7 +116,7 @@ final class PowerCuts {
                       .leader()
                       .equals(other),
               cluster::describe);
-      case PROMOTION -> assertTrue(cluster.client().replication().promote(other, false).done());
+      case PROMOTION -> assertTrue(cluster.client().replication().promote(other).done());
       case RESTART -> {
         cluster.nodes().forEach(ClusterNode::kill);
         cluster.nodes().forEach(ClusterNode::start);

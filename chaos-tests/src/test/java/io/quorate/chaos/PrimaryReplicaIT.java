@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.planted.Bug;
 import io.quorate.client.Bytes;
 import io.quorate.client.Consistency;
+import io.quorate.client.DataLoss;
 import io.quorate.client.Kv;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
@@ -161,7 +162,11 @@ class PrimaryReplicaIT {
               cluster.node(2).start();
               // The replica may have been promoted before it lost its disk.
               cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
-              cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote("n1", true);
+              cluster
+                  .client()
+                  .replication()
+                  .withTimeout(Cluster.TIMEOUT)
+                  .promote("n1", DataLoss.ACCEPT);
               cluster.awaitWritable(Cluster.TIMEOUT);
               cluster.awaitAllServing();
               Await.until(

@@ -38,7 +38,7 @@ class PromotionIT {
                   if (killPrimary) {
                     primary.kill();
                   }
-                  var promotion = cluster.client().replication().promote(next.name(), false);
+                  var promotion = cluster.client().replication().promote(next.name());
                   (killPrimary ? failovers : planned).add(promotion);
                   assertTrue(promotion.done(), promotion::toString);
                   assertEquals(next.name(), promotion.to());

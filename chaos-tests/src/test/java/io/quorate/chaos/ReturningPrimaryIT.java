@@ -14,6 +14,7 @@ import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.fault.SmallDisk;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RolledBackKey;
@@ -79,7 +80,7 @@ class ReturningPrimaryIT {
   }
 
   private static void promote(Cluster cluster) {
-    var promotion = cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote("", false);
+    var promotion = cluster.client().replication().withTimeout(Cluster.TIMEOUT).promote();
     assertTrue(promotion.done(), promotion::toString);
   }
 
@@ -119,7 +120,12 @@ class ReturningPrimaryIT {
       oldClient.kv().withWriteConcern(WriteConcern.parse("all")).put("key", "old");
       former.pause();
       try (var operator = QuorateClient.builder().endpoints(others.getFirst().address()).build()) {
-        assertTrue(operator.replication().withTimeout(Cluster.TIMEOUT).promote("", async).done());
+        assertTrue(
+            operator
+                .replication()
+                .withTimeout(Cluster.TIMEOUT)
+                .promote(async ? DataLoss.ACCEPT : DataLoss.REJECT)
+                .done());
       }
       var clients = List.of(oldClient, newClient);
       clients.forEach(client -> client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new"));
@@ -204,8 +210,7 @@ class ReturningPrimaryIT {
                 Await.until(
                     "both replicas respond",
                     Cluster.TIMEOUT,
-                    () ->
-                        replication.planPromotion("").message().contains("No acknowledged writes"),
+                    () -> replication.planPromotion().message().contains("No acknowledged writes"),
                     cluster::describe);
                 promote(cluster);
                 load.verify(cluster);
@@ -313,7 +318,7 @@ class ReturningPrimaryIT {
               for (var next : others) {
                 awaitPlan(cluster, next);
                 var replication = cluster.client().replication().withTimeout(Cluster.TIMEOUT);
-                assertEquals(next.name(), replication.promote(next.name(), true).to());
+                assertEquals(next.name(), replication.promote(next.name(), DataLoss.ACCEPT).to());
               }
               try (var client = cluster.clientBuilder().build()) {
                 client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");

@@ -87,7 +87,7 @@ class TentativePutsIT {
     followers.forEach(ClusterNode::resume);
     assertEquals("last", ownRead.join().valueString().orElseThrow());
     assertEquals("last", otherRead.join().valueString().orElseThrow());
-    assertTrue(otherRead.join().header().readIndex() >= put.write().token().index());
+    assertTrue(otherRead.join().header().readIndex().orElseThrow() >= put.write().token().index());
     assertEquals(1, conditional.join().version());
     assertEquals(1, majority.join().version());
     assertEquals(

@@ -90,7 +90,7 @@ public final class CommandFailure extends RuntimeException {
     var details = Json.fields().add("code", e.code().name()).add("outcome", e.outcome().name());
     var operation = e.operationId().map(OperationId::toString);
     operation.ifPresent(id -> details.add("operation_id", id));
-    if (!e.node().isEmpty()) details.add("node", e.node());
+    e.node().ifPresent(node -> details.add("node", node));
     if (!e.attempts().isEmpty()) details.add("attempts", e.attempts());
     if (e instanceof PreconditionFailedException failed) {
       details.add("current_version", failed.currentVersion());
@@ -106,6 +106,16 @@ public final class CommandFailure extends RuntimeException {
     }
     return new CommandFailure(
         exitCode, String.valueOf(e.getMessage()), details, explain(e, operation));
+  }
+
+  /** Returns the failure of a command that reached none of its endpoints, with the cause for each. */
+  static CommandFailure unreachable(List<String> endpoints, QuorateException e) {
+    var failure = of(e);
+    var message =
+        "no node responds at %s; run `%s up`, or set --endpoints"
+            .formatted(String.join(", ", endpoints), ToolName.NAME);
+    var causes = e.attempts().isEmpty() ? List.of(failure.message) : e.attempts();
+    return new CommandFailure(failure.exitCode, message, failure.details, causes);
   }
 
   private static List<String> explain(QuorateException e, Optional<String> operation) {

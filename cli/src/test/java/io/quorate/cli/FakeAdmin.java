@@ -27,6 +27,8 @@ import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ReplicationConfigured;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ScrubReport;
@@ -57,6 +59,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private String flapping = "";
   private String lagging = "";
   private boolean unknownRisk;
+  private boolean appointedPrimary;
   private int statusRequests;
   private int okToStopRejections;
   private final List<Election> elections = new ArrayList<>();
@@ -118,6 +121,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     unknownRisk = true;
   }
 
+  /** Simulates asynchronous primary-replica mode without automatic failover. */
+  public synchronized void appointPrimary() {
+    appointedPrimary = true;
+  }
+
   /** Simulates an unreachable follower. */
   public synchronized void disconnect(String node) {
     down = node;
@@ -164,6 +172,8 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setFailureTolerance(writable && unreachable.isEmpty() ? 1 : 0)
             .setWritable(writable && isVisible(leader))
             .setReason(writable ? "" : "no leader: 2 of 3 voters do not answer");
+    if (appointedPrimary)
+      status.setMode("primary-replica").getReplicationBuilder().setMode("async");
     if (unknownRisk) status.getAtRiskBuilder().setAgeMs(-1);
     for (var i = 0; i < 3; i++) {
       var name = "n" + (i + 1);
@@ -243,8 +253,30 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setNode("n4")
             .addVoters("n1")
             .addLearners("n4")
-            .setMessage(request.getAs() + " at " + request.getAddress())
+            .setMessage(request.getAs() + " at " + request.getAddress() + " by " + request.getBy())
             .build());
+  }
+
+  @Override
+  public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getBy();
+    respond(reply, MembershipReply.newBuilder().setMessage(message).build());
+  }
+
+  /** Promotes a replica. The promotion is lossy if the primary is unreachable. */
+  @Override
+  public synchronized void promoteReplica(
+      PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    var plan = leader.isEmpty() ? "Writes may be lost" : "No writes will be lost";
+    if (leader.isEmpty() && !request.getDryRun() && !request.getAcceptLoss()) {
+      reject(reply, ErrorCode.REFUSED, plan + ". To accept the loss, repeat with --accept-loss");
+      return;
+    }
+    var to = request.getNode().isEmpty() ? "n2" : request.getNode();
+    var promotion = PromotionReply.newBuilder().setTo(to).setDone(!request.getDryRun());
+    respond(
+        reply,
+        promotion.setMessage(request.getDryRun() ? plan : to + " is now the primary").build());
   }
 
   @Override

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * <pre>{@code
  * Admin admin = client.admin();
  * if (admin.okToStop("n2").ok()) {
- *   admin.drainNode("n2", false);
+ *   admin.drainNode("n2");
  * }
  * }</pre>
  */
@@ -27,6 +27,7 @@ public interface Admin {
    *
    * @param timeout the time limit for each call, including retries; must be positive
    * @return the new view
+   * @throws IllegalArgumentException if the timeout is zero or negative
    */
   Admin withTimeout(Duration timeout);
 
@@ -72,8 +73,8 @@ public interface Admin {
    * Recovers from the permanent loss of a majority of the voters by continuing with the reachable
    * members. Missing members that return later follow the new leader and regain their votes.
    *
-   * @param acceptLoss whether to proceed although writes that only the missing members stored may
-   *     be lost
+   * @param dataLoss whether to proceed although writes that only the missing members stored may be
+   *     lost
    * @return the new epoch and its leader
    * @throws UnsafeOperationException if a possible loss is not accepted, the reachable members have
    *     a leader, or the cluster has a single primary (use {@link Replication#promote} instead);
@@ -81,7 +82,7 @@ public interface Admin {
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  PromotionResult recover(boolean acceptLoss);
+  PromotionResult recover(DataLoss dataLoss);
 
   /**
    * Transfers leadership to the given node.
@@ -116,13 +117,12 @@ public interface Admin {
    * Adds a running node with an empty data directory to the cluster.
    *
    * @param address the new node's gRPC address, {@code host:port}
-   * @param role the node's role, {@code "voter"} or {@code "learner"}
+   * @param role the node's role
    * @return the resulting membership
-   * @throws InvalidArgumentException if the role is neither of these
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  MembershipChange addNode(String address, String role);
+  MembershipChange addNode(String address, MemberRole role);
 
   /**
    * Removes a node from the cluster permanently. A leader transfers leadership before it is
@@ -137,16 +137,16 @@ public interface Admin {
   MembershipChange removeNode(String node);
 
   /**
-   * Removes a node from the cluster permanently, optionally overriding the safety checks.
+   * Removes a node from the cluster permanently, without checking that enough members remain and
+   * are reachable.
    *
    * @param node the name or ID of the node
-   * @param force whether to skip the checks that enough members remain and are reachable
    * @return the resulting membership
    * @throws UnsafeOperationException if a safety check rejects the change
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  MembershipChange removeNode(String node, boolean force);
+  MembershipChange forceRemoveNode(String node);
 
   /**
    * Promotes a learner to a voter.
@@ -170,16 +170,25 @@ public interface Admin {
   MembershipChange demoteNode(String node);
 
   /**
-   * Drains a node, or cancels a drain. A drained node transfers leadership away and does not become
-   * the leader while another node can, until the drain is canceled or the node restarts.
+   * Drains a node before maintenance. A drained node transfers leadership away and does not become
+   * the leader while another node can, until {@link #undrainNode} is called or the node restarts.
    *
    * @param node the name or ID of the node
-   * @param undo true to cancel the drain, false to start it
    * @return the current membership
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  MembershipChange drainNode(String node, boolean undo);
+  MembershipChange drainNode(String node);
+
+  /**
+   * Cancels a drain, so that the node can become the leader again.
+   *
+   * @param node the name or ID of the node
+   * @return the current membership
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
+  MembershipChange undrainNode(String node);
 
   /**
    * Checks whether a node can be stopped safely now.
@@ -250,8 +259,17 @@ public interface Admin {
    * Starts a scrub, which compares the data on the nodes' disks, unless one is already in progress.
    * Use {@link #scrubReport} to follow the progress.
    *
-   * @param node the name or ID of a single node to compare with the leader; empty to compare all
-   *     nodes
+   * @return the report of the scrub so far
+   * @throws QuorateException if the call fails or times out
+   */
+  default ScrubReport startScrub() {
+    return startScrub("");
+  }
+
+  /**
+   * Starts a scrub that compares one node with the leader, unless a scrub is already in progress.
+   *
+   * @param node the name or ID of the node; an empty string compares all nodes
    * @return the report of the scrub so far
    * @throws QuorateException if the call fails or times out
    */

@@ -11,7 +11,7 @@ import java.util.Map;
 
 /**
  * A parsed connection string of the form {@code
- * quorate://host:port,host:port/?option=value&option=value}. {@link
+ * quorate://host:port,host:port/?option=value&option=value}. The scheme is optional. {@link
  * QuorateClientBuilder#connectionString} lists the options.
  */
 record ConnectionString(List<String> endpoints, Map<String, String> options) {
@@ -19,15 +19,15 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
   private static final int DEFAULT_PORT = 7400;
 
   static ConnectionString parse(String text) {
-    if (!text.startsWith(SCHEME)) {
+    var rest = text.startsWith(SCHEME) ? text.substring(SCHEME.length()) : text;
+    var queryStart = rest.indexOf('?');
+    var hosts = queryStart < 0 ? rest : rest.substring(0, queryStart);
+    if (hosts.contains("://")) {
       throw new IllegalArgumentException(
           "connection string must have the form quorate://HOST:PORT,…/?OPTION=VALUE; found \""
               + text
               + "\"");
     }
-    var rest = text.substring(SCHEME.length());
-    var queryStart = rest.indexOf('?');
-    var hosts = queryStart < 0 ? rest : rest.substring(0, queryStart);
     if (hosts.endsWith("/")) {
       hosts = hosts.substring(0, hosts.length() - 1);
     }

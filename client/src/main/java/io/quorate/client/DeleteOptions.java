@@ -15,6 +15,17 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
   }
 
   /**
+   * Returns a copy that deletes only if the key has not changed since it was read. Unlike {@link
+   * #ifVersion}, this also detects a key that was deleted and created again.
+   *
+   * @param current the key's record, as a read returned it
+   * @return the new options
+   */
+  public DeleteOptions ifUnchanged(KeyValue current) {
+    return ifVersion(current.version()).ifCreateIndex(current.createIndex());
+  }
+
+  /**
    * Returns a copy that deletes the key only if it has the given version.
    *
    * @param version the expected version, at least 1

@@ -109,16 +109,21 @@ public final class Document {
   }
 
   /**
-   * Returns a copy that is marked as lacking parts of the stored document. Intended for the client
-   * library and for fakes.
-   *
-   * @param vectorOmitted whether the read left out the stored vector
-   * @param metadataOmitted whether the read left out the stored metadata
-   * @return the new document
+   * {@return a copy that is marked as read without its vector} Intended for the client library and
+   * for fakes.
    */
-  public Document withOmitted(boolean vectorOmitted, boolean metadataOmitted) {
+  public Document withVectorOmitted() {
     return new Document(
-        id, metadata, vector, version, createIndex, modifyIndex, vectorOmitted, metadataOmitted);
+        id, metadata, vector, version, createIndex, modifyIndex, true, metadataOmitted);
+  }
+
+  /**
+   * {@return a copy that is marked as read without its metadata} Intended for the client library
+   * and for fakes.
+   */
+  public Document withMetadataOmitted() {
+    return new Document(
+        id, metadata, vector, version, createIndex, modifyIndex, vectorOmitted, true);
   }
 
   /**

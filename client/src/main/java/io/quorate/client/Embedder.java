@@ -39,7 +39,7 @@ public interface Embedder {
    * @param dimension the vector dimension, 1 to 4,096; below 256, hash collisions degrade the
    *     results
    * @return the embedder
-   * @throws IllegalArgumentException if the dimension is less than 1
+   * @throws IllegalArgumentException if the dimension is out of range
    */
   static Embedder hashing(int dimension) {
     return new HashingEmbedder(dimension);

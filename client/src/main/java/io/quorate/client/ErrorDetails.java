@@ -26,7 +26,7 @@ public record ErrorDetails(
     String message,
     boolean retryable,
     Optional<Duration> retryAfter,
-    String node,
+    Optional<String> node,
     List<String> attempts,
     Optional<OperationId> operationId,
     @Nullable Throwable cause) {
@@ -57,6 +57,14 @@ public record ErrorDetails(
    */
   public static ErrorDetails of(ErrorCode code, Outcome outcome, String message) {
     return new ErrorDetails(
-        code, outcome, message, false, Optional.empty(), "", List.of(), Optional.empty(), null);
+        code,
+        outcome,
+        message,
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        Optional.empty(),
+        null);
   }
 }

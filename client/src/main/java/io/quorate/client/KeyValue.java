@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import java.util.OptionalLong;
+
 /**
  * Holds a key with its value and metadata. Immutable.
  *
@@ -8,10 +10,15 @@ package io.quorate.client;
  * @param version the version, which starts at 1 and increases with every put
  * @param createIndex the index of the log entry that created the key
  * @param modifyIndex the index of the log entry that last modified the key
- * @param leaseId the ID of the lease that the key is attached to, or 0 for none
+ * @param leaseId the ID of the lease that the key is attached to, if any
  */
 public record KeyValue(
-    Bytes key, Bytes value, long version, long createIndex, long modifyIndex, long leaseId) {
+    Bytes key,
+    Bytes value,
+    long version,
+    long createIndex,
+    long modifyIndex,
+    OptionalLong leaseId) {
 
   /** {@return the key decoded as UTF-8} */
   public String keyString() {

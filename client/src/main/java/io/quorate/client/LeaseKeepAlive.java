@@ -28,7 +28,19 @@ public interface LeaseKeepAlive extends AutoCloseable {
    */
   CompletableFuture<Void> completion();
 
-  /** Stops renewing the lease, without revoking it. */
+  /**
+   * Stops renewing the lease and revokes it, which deletes its keys immediately. Blocks until the
+   * lease is revoked. Succeeds if the lease has already expired or been revoked.
+   *
+   * @throws QuorateException if the call fails or times out; the lease is no longer renewed, so it
+   *     expires at the end of its time to live
+   */
+  void closeAndRevoke();
+
+  /**
+   * Stops renewing the lease, without revoking it. The lease and its keys remain until the lease
+   * expires; use {@link #closeAndRevoke} to release a lock immediately.
+   */
   @Override
   void close();
 }

@@ -19,23 +19,46 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
     return DEFAULTS;
   }
 
-  /** {@return a copy that writes only if the key does not exist} */
+  /**
+   * Returns a copy that writes only if the key does not exist.
+   *
+   * @return the new options
+   * @throws IllegalArgumentException if these options require a version or a create index
+   */
   public PutOptions ifAbsent() {
-    return new PutOptions(new Precondition(true, 0, 0), leaseId, returnPrevious);
+    return new PutOptions(
+        new Precondition(true, precondition.version(), precondition.createIndex()),
+        leaseId,
+        returnPrevious);
   }
 
   /**
-   * Returns a copy that writes only if the key has the given version.
+   * Returns a copy that writes only if the key has not changed since it was read. Unlike {@link
+   * #ifVersion}, this also detects a key that was deleted and created again.
+   *
+   * @param current the key's record, as a read returned it
+   * @return the new options
+   * @throws IllegalArgumentException if these options require an absent key
+   */
+  public PutOptions ifUnchanged(KeyValue current) {
+    return ifVersion(current.version()).ifCreateIndex(current.createIndex());
+  }
+
+  /**
+   * Returns a copy that writes only if the key has the given version. Versions restart at 1 when a
+   * key is deleted and created again, so prefer {@link #ifUnchanged} for a read-modify-write.
    *
    * @param version the expected version; 0 means that the key must not exist
    * @return the new options
-   * @throws IllegalArgumentException if the version is negative
+   * @throws IllegalArgumentException if the version is negative or contradicts another condition
    */
   public PutOptions ifVersion(long version) {
     return version == 0
         ? ifAbsent()
         : new PutOptions(
-            new Precondition(false, version, precondition.createIndex()), leaseId, returnPrevious);
+            new Precondition(precondition.absent(), version, precondition.createIndex()),
+            leaseId,
+            returnPrevious);
   }
 
   /**
@@ -44,11 +67,14 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
    *
    * @param index the expected {@link KeyValue#createIndex}; 0 means any
    * @return the new options
-   * @throws IllegalArgumentException if the index is negative
+   * @throws IllegalArgumentException if the index is negative, or these options require an absent
+   *     key
    */
   public PutOptions ifCreateIndex(long index) {
     return new PutOptions(
-        new Precondition(false, precondition.version(), index), leaseId, returnPrevious);
+        new Precondition(precondition.absent(), precondition.version(), index),
+        leaseId,
+        returnPrevious);
   }
 
   /**

@@ -28,7 +28,7 @@ public interface QuorateClient extends AutoCloseable {
   /**
    * Creates a client from a connection string. The client connects on first use.
    *
-   * @param connectionString the endpoints and options, such as {@code
+   * @param connectionString the endpoints and options, such as {@code localhost:7400} or {@code
    *     quorate://n1:7400,n2:7400/?timeout=5s}; see {@link QuorateClientBuilder#connectionString}
    * @return the new client, which the caller must close
    * @throws IllegalArgumentException if the connection string is invalid

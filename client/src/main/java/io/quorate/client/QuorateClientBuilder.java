@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.ClientImpl;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +84,7 @@ public final class QuorateClientBuilder {
    *
    * <p>The options are {@code timeout}, {@code client-name}, {@code consistency}, {@code
    * preference}, {@code concern}, {@code region}, {@code max-in-flight} and {@code
-   * max-in-flight-bytes}. The default port is 7400.
+   * max-in-flight-bytes}. The {@code quorate://} prefix is optional, and the default port is 7400.
    *
    * @param text the connection string
    * @return this builder
@@ -139,14 +140,15 @@ public final class QuorateClientBuilder {
    * Sets the name that identifies this client in the server's list of sessions. The default is
    * {@code "java"}.
    *
-   * @param name at most 256 characters
+   * @param name at most 256 bytes in UTF-8
    * @return this builder
    * @throws IllegalArgumentException if the name is too long
    */
   public QuorateClientBuilder clientName(String name) {
-    if (name.length() > 256) {
+    var bytes = name.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes > 256) {
       throw new IllegalArgumentException(
-          "client name must not exceed 256 characters; found " + name.length());
+          "client name must not exceed 256 bytes in UTF-8; found " + bytes);
     }
     clientName = name;
     return this;

@@ -76,10 +76,8 @@ public abstract sealed class QuorateException extends RuntimeException
     return details.retryAfter();
   }
 
-  /**
-   * {@return the name or address of the last node that responded, or an empty string if none did}
-   */
-  public String node() {
+  /** {@return the name or address of the last node that responded, if any} */
+  public Optional<String> node() {
     return details.node();
   }
 

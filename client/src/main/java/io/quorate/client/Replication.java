@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  * <pre>{@code
  * Replication replication = client.replication();
  * System.out.println(replication.planPromotion("n2").message());
- * replication.promote("n2", false);
+ * replication.promote("n2");
  * }</pre>
  */
 public interface Replication {
@@ -67,7 +67,18 @@ public interface Replication {
   String configure(String endpoint, ReplicationSettings settings);
 
   /**
-   * Reports what {@link #promote} would do and which writes it would lose, without changing
+   * Reports what {@link #promote()} would do and which writes it would lose, without changing
+   * anything.
+   *
+   * @return the plan
+   * @throws QuorateException if the call fails or times out
+   */
+  default PromotionResult planPromotion() {
+    return planPromotion("");
+  }
+
+  /**
+   * Reports what {@link #promote(String)} would do and which writes it would lose, without changing
    * anything.
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
@@ -77,11 +88,53 @@ public interface Replication {
   PromotionResult planPromotion(String node);
 
   /**
+   * Promotes the most up-to-date replica to primary, provided that no acknowledged write is lost.
+   *
+   * @return the new epoch and its primary
+   * @throws UnsafeOperationException if writes could be lost; nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
+  default PromotionResult promote() {
+    return promote(DataLoss.REJECT);
+  }
+
+  /**
+   * Promotes the most up-to-date replica to primary. See {@link #promote(String, DataLoss)} for
+   * details.
+   *
+   * @param dataLoss whether to proceed although acknowledged writes will or may be lost
+   * @return the new epoch and its primary
+   * @throws UnsafeOperationException if writes could be lost and the loss is not accepted; nothing
+   *     has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
+  default PromotionResult promote(DataLoss dataLoss) {
+    return promote("", dataLoss);
+  }
+
+  /**
+   * Promotes a replica to primary, provided that no acknowledged write is lost. See {@link
+   * #promote(String, DataLoss)} for details.
+   *
+   * @param node the name, ID or address of the replica
+   * @return the new epoch and its primary
+   * @throws UnsafeOperationException if writes could be lost, or the replica is unreachable;
+   *     nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the change may have been made
+   */
+  default PromotionResult promote(String node) {
+    return promote(node, DataLoss.REJECT);
+  }
+
+  /**
    * Promotes a replica to primary. The old primary becomes a replica, either immediately or when it
    * returns. Clients switch to the new primary automatically.
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
-   * @param acceptLoss whether to proceed although acknowledged writes will or may be lost
+   * @param dataLoss whether to proceed although acknowledged writes will or may be lost
    * @return the new epoch and its primary
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted, or the
    *     replica is unreachable; nothing has changed
@@ -92,7 +145,7 @@ public interface Replication {
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  PromotionResult promote(String node, boolean acceptLoss);
+  PromotionResult promote(String node, DataLoss dataLoss);
 
   /**
    * Turns automatic failover on or off.
@@ -109,7 +162,8 @@ public interface Replication {
   PromotionResult setAutoFailover(boolean enabled);
 
   /**
-   * Changes the replication mode of the running cluster, as {@code setMode(mode, 0, false)} does.
+   * Changes the replication mode of the running cluster, and keeps its sync quorum. See {@link
+   * #setMode(String, int, DataLoss)} for details.
    *
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
    * @return the new epoch and its primary
@@ -117,7 +171,7 @@ public interface Replication {
    *     says whether the change may have been made
    */
   default PromotionResult setMode(String mode) {
-    return setMode(mode, 0, false);
+    return setMode(mode, 0, DataLoss.REJECT);
   }
 
   /**
@@ -129,14 +183,14 @@ public interface Replication {
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
    * @param syncQuorum the number of replicas that must store each write in sync mode, 1 to 30; 0
    *     keeps the current quorum if the mode is already sync, and otherwise means 1
-   * @param acceptLoss whether to proceed although unreachable replicas may have been promoted
+   * @param dataLoss whether to proceed although unreachable replicas may have been promoted
    * @return the new epoch and its primary
    * @throws InvalidArgumentException if the mode or the quorum is invalid
    * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
    *     cluster is in consensus mode; nothing has changed
    * @throws UnavailableException with an unknown outcome if the change stopped halfway
    */
-  PromotionResult setMode(String mode, int syncQuorum, boolean acceptLoss);
+  PromotionResult setMode(String mode, int syncQuorum, DataLoss dataLoss);
 
   /**
    * Lists the sets of rolled-back writes that the reachable members have saved.
@@ -169,23 +223,20 @@ public interface Replication {
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
    *     some records may have been written
    */
-  default List<RolledBackRecord> replay(Rollback rollback) {
-    return replay(rollback, false);
-  }
+  List<RolledBackRecord> replay(Rollback rollback);
 
   /**
-   * Replays a rollback like {@link #replay(Rollback)}, optionally including unverified records.
+   * Replays a rollback like {@link #replay(Rollback)}, and also writes the records that are {@link
+   * ReplayStatus#UNVERIFIED}. This never overwrites a newer value, but it can undo a newer delete
+   * or apply an operation whose outcome was already decided.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
-   * @param allowUnverified whether to also write records that are {@link ReplayStatus#UNVERIFIED}.
-   *     This never overwrites a newer value, but it can undo a newer delete or apply an operation
-   *     whose outcome was already decided.
    * @return the records that differ from the current state and were not written, each with the
    *     reason in {@link RolledBackRecord#status}
    * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable;
    *     some records may have been written
    */
-  List<RolledBackRecord> replay(Rollback rollback, boolean allowUnverified);
+  List<RolledBackRecord> replayIncludingUnverified(Rollback rollback);
 
   /**
    * Writes the rolled-back value of one record unconditionally, even over a newer write. A key is

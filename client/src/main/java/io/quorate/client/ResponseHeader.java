@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Identifies the node that served a read, and reports how fresh its data was. Immutable.
@@ -12,11 +13,12 @@ import java.util.Optional;
  * @param epoch the node's epoch
  * @param term the node's Raft term
  * @param appliedIndex the applied index of the state that was read
- * @param readIndex the log index that the node had to apply before serving the read; 0 for none
+ * @param readIndex the log index that the node had to apply before serving the read; empty if the
+ *     read did not wait for an index
  * @param method how the node confirmed the freshness of its data: {@code "read_index"}, {@code
  *     "lease"}, {@code "token"}, {@code "bounded"} or {@code "local"}
- * @param stalenessMs a guaranteed upper bound on the age of the data, in milliseconds; 0 if the
- *     data cannot be stale, and -1 if no bound is known
+ * @param staleness a guaranteed upper bound on the age of the data; zero if the data cannot be
+ *     stale, and empty if no bound is known
  * @param token the consistency token of the state that was read
  */
 public record ResponseHeader(
@@ -25,16 +27,7 @@ public record ResponseHeader(
     long epoch,
     long term,
     long appliedIndex,
-    long readIndex,
+    OptionalLong readIndex,
     String method,
-    long stalenessMs,
-    ConsistencyToken token) {
-
-  /**
-   * {@return a guaranteed upper bound on the age of the data, or an empty optional if no bound is
-   * known}
-   */
-  public Optional<Duration> staleness() {
-    return stalenessMs < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(stalenessMs));
-  }
-}
+    Optional<Duration> staleness,
+    ConsistencyToken token) {}

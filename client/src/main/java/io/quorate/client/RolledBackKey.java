@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Compares a key of a {@link Rollback} with its current state. Immutable.
@@ -8,7 +9,7 @@ import java.util.Optional;
  * @param key the key
  * @param rolledBack the last rolled-back value; empty if the rolled-back write was a delete
  * @param current the key's current value in the cluster; empty if the key does not exist
- * @param leaseId the ID of the lease that the key was attached to, or 0 for none
+ * @param leaseId the ID of the lease that the key was attached to, if any
  * @param status whether a replay writes the key, and if not, why
  * @param error the reason why the write was rejected; empty unless the status is {@link
  *     ReplayStatus#FAILED}
@@ -17,7 +18,7 @@ public record RolledBackKey(
     Bytes key,
     Optional<Bytes> rolledBack,
     Optional<Bytes> current,
-    long leaseId,
+    OptionalLong leaseId,
     ReplayStatus status,
     String error)
     implements RolledBackRecord {

@@ -40,6 +40,6 @@ public record Topology(long term, Optional<String> leader, List<Node> nodes) {
       boolean voter,
       boolean serving,
       String id,
-      String region,
+      Optional<String> region,
       int readWeight) {}
 }

@@ -16,13 +16,13 @@ public record UncommittedWrites(long operations, List<Target> targets, boolean t
   /**
    * Identifies a key, a key range, a document or an entire collection. Immutable.
    *
-   * @param collection the name of the collection, or an empty string for a key or a key range
+   * @param collection the name of the collection; empty for a key or a key range
    * @param key the key, the start of the range or the document ID; empty for all documents of the
    *     collection
    * @param end the exclusive end of the range, present only for a range; an empty byte string means
    *     no upper bound
    */
-  public record Target(String collection, Bytes key, Optional<Bytes> end) {}
+  public record Target(Optional<String> collection, Bytes key, Optional<Bytes> end) {}
 
   /**
    * Creates a description, copying the list of targets.

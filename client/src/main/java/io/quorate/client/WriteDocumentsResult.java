@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Reports the result of writing documents. Immutable.
@@ -20,8 +21,8 @@ public record WriteDocumentsResult(List<Long> versions, WriteInfo write) {
     versions = List.copyOf(versions);
   }
 
-  /** {@return the new version of the first document, or 0 if it is not known} */
-  public long version() {
-    return versions.isEmpty() ? 0 : versions.get(0);
+  /** {@return the new version of the first document, or an empty optional if it is not known} */
+  public OptionalLong version() {
+    return versions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(versions.get(0));
   }
 }

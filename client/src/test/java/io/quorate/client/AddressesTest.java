@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,8 +50,8 @@ class AddressesTest {
                 .endpoints("127.0.0.1:" + unresponsive.getLocalPort(), cluster.endpoints().get(0))
                 .build()) {
       var replication = client.replication().withTimeout(Duration.ofSeconds(10));
-      assertEquals("n1", replication.planPromotion("").to());
-      assertTrue(replication.promote("", false).done());
+      assertEquals("n1", replication.planPromotion().to());
+      assertTrue(replication.promote().done());
     }
   }
 
@@ -58,7 +61,7 @@ class AddressesTest {
         var client =
             QuorateClient.builder().endpoints("127.0.0.1:" + unresponsive.getLocalPort()).build()) {
       var replication = client.replication().withTimeout(Duration.ofMillis(700));
-      var failure = assertThrows(QuorateException.class, () -> replication.promote("", false));
+      var failure = assertThrows(QuorateException.class, () -> replication.promote());
       assertEquals(Outcome.NOT_APPLIED, failure.outcome());
     }
   }
@@ -102,5 +105,24 @@ class AddressesTest {
       @Override
       public void close() {}
     };
+  }
+
+  @Test
+  void explainsThatAnEndpointIsTheHttpPort() throws IOException {
+    var http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    http.start();
+    var port = http.getAddress().getPort();
+    var hint = port + " is the HTTP port; use the client port, normally " + (port - 2);
+    try (var client = QuorateClient.connect("127.0.0.1:" + port + "?timeout=200ms")) {
+      await()
+          .atMost(LONG_TIMEOUT)
+          .untilAsserted(
+              () -> {
+                var failure = assertThrows(QuorateException.class, () -> client.kv().get("a"));
+                assertTrue(failure.toString().contains(hint), failure::toString);
+              });
+    } finally {
+      http.stop(0);
+    }
   }
 }

@@ -37,6 +37,12 @@ class ConnectionStringTest {
     assertEquals(Duration.ofSeconds(5), parse("quorate://n1:1/").timeout());
   }
 
+  @Test
+  void schemeIsOptional() {
+    assertEquals(List.of("n1:7400"), parse("n1:7400").endpoints());
+    assertEquals(parse("quorate://n1,n2:7410/?timeout=3s"), parse("n1,n2:7410?timeout=3s"));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "quorate://n1/?timeot=5s, timeout",

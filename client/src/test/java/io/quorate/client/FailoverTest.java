@@ -235,7 +235,7 @@ class FailoverTest {
               QuorateException.class,
               () -> other.admin().withTimeout(Duration.ofSeconds(2)).status());
       assertTrue(failure.toString().contains("; waiting for n3"), failure::toString);
-      assertEquals("n1", failure.node());
+      assertEquals("n1", failure.node().orElseThrow());
     }
   }
 

@@ -127,4 +127,19 @@ class LeasesTest {
     keepAlive.close();
     assertTrue(keepAlive.completion().isDone());
   }
+
+  @Test
+  void closeAndRevokeStopsRenewingAndRevokes() {
+    var keepAlive = client.leases().autoKeepAlive(client.leases().grant(Duration.ofMinutes(1)));
+    keepAlive.closeAndRevoke();
+    assertTrue(keepAlive.completion().isDone());
+    assertTrue(cluster.applied().stream().anyMatch(write -> write.getOperation().hasLeaseRevoke()));
+
+    cluster.script(
+        (node, request) ->
+            request.getWrite().getOperation().hasLeaseRevoke()
+                ? Reaction.error(ErrorCode.NOT_FOUND)
+                : Reaction.SERVE);
+    keepAlive.closeAndRevoke(); // succeeds although the lease no longer exists
+  }
 }

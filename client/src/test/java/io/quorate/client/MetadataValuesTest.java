@@ -98,4 +98,13 @@ class MetadataValuesTest {
     keep.clear();
     assertEquals(Filter.notIn("f", "x"), filter);
   }
+
+  @Test
+  void metadataThatIsNestedTooDeeplyIsReportedByFieldName() {
+    var nested = new HashMap<String, Object>();
+    nested.put("a", nested);
+    var failure =
+        assertThrows(IllegalArgumentException.class, () -> Document.of("id").with("a", nested));
+    assertTrue(failure.toString().contains("field \"a.a."), failure::toString);
+  }
 }

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class ValuesTest {
@@ -73,5 +75,42 @@ class ValuesTest {
     assertEquals(Bytes.utf8("b"), Bytes.of(new byte[] {'a', (byte) 0xFF}).prefixEnd());
     assertEquals(Bytes.EMPTY, Bytes.of(new byte[] {(byte) 0xFF}).prefixEnd());
     assertTrue(Bytes.utf8("a").compareTo(Bytes.of(new byte[] {(byte) 0xFF})) < 0);
+  }
+
+  @Test
+  void ifUnchangedRequiresTheVersionAndTheCreateIndex() {
+    var current = new KeyValue(Bytes.utf8("k"), Bytes.EMPTY, 3, 41, 50, OptionalLong.empty());
+    var expected = new Precondition(false, 3, 41);
+    assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());
+    assertEquals(expected, DeleteOptions.defaults().ifUnchanged(current).precondition());
+  }
+
+  @Test
+  void rejectsContradictoryPutConditions() {
+    var put = PutOptions.defaults();
+    assertThrows(IllegalArgumentException.class, () -> put.ifAbsent().ifCreateIndex(4));
+    assertThrows(IllegalArgumentException.class, () -> put.ifCreateIndex(4).ifAbsent());
+    assertThrows(IllegalArgumentException.class, () -> put.ifAbsent().ifVersion(2));
+    assertThrows(IllegalArgumentException.class, () -> put.ifVersion(2).ifAbsent());
+    assertEquals(put.ifAbsent(), put.ifAbsent().ifCreateIndex(0));
+  }
+
+  @Test
+  void limitsTheClientNameInBytes() {
+    var builder = QuorateClient.builder().clientName("é".repeat(128));
+    assertThrows(IllegalArgumentException.class, () -> builder.clientName("é".repeat(129)));
+  }
+
+  @Test
+  void limitsTheDimensionOfTheHashingEmbedder() {
+    assertEquals(4096, Embedder.hashing(4096).embed("text").length);
+    assertThrows(IllegalArgumentException.class, () -> Embedder.hashing(4097));
+  }
+
+  @Test
+  void adminRejectsANonPositiveTimeout() {
+    try (var client = QuorateClient.connect("127.0.0.1:1")) {
+      assertThrows(IllegalArgumentException.class, () -> client.admin().withTimeout(Duration.ZERO));
+    }
   }
 }

@@ -88,7 +88,7 @@ public final class EmbeddedNode implements AutoCloseable {
    * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult promoteToPrimary() {
-    return client.replication().promote(name(), false);
+    return client.replication().promote(name());
   }
 
   /**
@@ -101,7 +101,7 @@ public final class EmbeddedNode implements AutoCloseable {
    * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult demoteToReplica(String successor) {
-    return client.replication().promote(successor, false);
+    return client.replication().promote(successor);
   }
 
   /**

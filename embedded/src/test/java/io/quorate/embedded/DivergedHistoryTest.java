@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.KeyValue;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
@@ -52,7 +53,7 @@ class DivergedHistoryTest {
 
       nodes.start("n3");
       try (var client = nodes.client("n3").build()) {
-        client.replication().promote("n3", true); // no replica confirms its epoch
+        client.replication().promote("n3", DataLoss.ACCEPT); // no replica confirms its epoch
       }
       assertEquals(List.of("by/n3"), keys(nodes, "n3"));
       nodes.stop("n3");
@@ -60,7 +61,7 @@ class DivergedHistoryTest {
       DurableFiles.deleteTree(tempDir.resolve("n3"));
       nodes.start("n2");
       try (var client = nodes.client("n2").build()) {
-        client.replication().promote("n2", true);
+        client.replication().promote("n2", DataLoss.ACCEPT);
       }
       nodes.set("membership.allow_bootstrap", "false");
       List.of("n1", "n3").forEach(nodes::start);
@@ -83,7 +84,7 @@ class DivergedHistoryTest {
     var starting = CompletableFuture.runAsync(() -> nodes.start(name));
     try (var client = nodes.client(name).build()) {
       soon().ignoreExceptions().until(() -> !client.replication().planPromotion(name).done());
-      client.replication().promote(name, true);
+      client.replication().promote(name, DataLoss.ACCEPT);
       starting.join();
       client.kv().put("by/" + name, "1");
     }

@@ -134,7 +134,9 @@ class DocumentSafetyTest {
 
   @Test
   void updateMetadataKeepsTheVectorAndOtherFields() {
-    assertEquals(2, documents.updateMetadata("a", Map.of("n", 0.1f), List.of("tags")).version());
+    assertEquals(
+        2,
+        documents.updateMetadata("a", Map.of("n", 0.1f), List.of("tags")).version().orElseThrow());
     assertEquals(Map.of("lang", "en", "n", 0.1), stored().metadata());
     assertEquals("a", documents.search(VECTOR, 1).hits().getFirst().document().id());
     assertThrows(NotFoundException.class, () -> documents.updateMetadata("b", Map.of("n", 1)));

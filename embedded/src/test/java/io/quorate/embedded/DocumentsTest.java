@@ -83,7 +83,7 @@ class DocumentsTest {
     var both = List.of(Document.of("b"), Document.of("a"));
     assertThrows(PreconditionFailedException.class, () -> documents.insert(both));
     assertEquals(Optional.empty(), documents.get("b"));
-    assertEquals(2, documents.replace(Document.of("a").with("x", 1), 1).version());
+    assertEquals(2, documents.replace(Document.of("a").with("x", 1), 1).version().orElseThrow());
     assertThrows(PreconditionFailedException.class, () -> documents.replace(Document.of("a"), 1));
     assertThrows(
         PreconditionFailedException.class, () -> documents.create(CollectionOptions.documents()));

@@ -151,7 +151,7 @@ class EmbeddedNodeTest {
       try (var _ = Quorate.embedded().replicaOf(primary.address()).name("gone").start()) {
         await().until(() -> primary.clusterStatus().replication().orElseThrow().members() == 2);
       }
-      primary.client().admin().removeNode("gone", true);
+      primary.client().admin().forceRemoveNode("gone");
 
       await().until(() -> primary.clusterStatus().reason().endsWith("start another replica"));
     }
@@ -177,7 +177,7 @@ class EmbeddedNodeTest {
       await()
           .until(() -> primary.clusterStatus().reason().contains("down, wiped cannot be reached"));
       assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
-      admin.removeNode("wiped", true);
+      admin.forceRemoveNode("wiped");
       var starting =
           CompletableFuture.supplyAsync(wiped::start, Thread.ofPlatform().daemon()::start);
       await()
@@ -188,7 +188,7 @@ class EmbeddedNodeTest {
       var reason = primary.clusterStatus().reason();
       assertTrue(reason.contains("and down cannot be reached"), reason);
       if (!comesBack) {
-        admin.removeNode("down", true);
+        admin.forceRemoveNode("down");
       }
       try (var _ = comesBack ? down.start() : null;
           var _ = starting.join()) {
@@ -323,7 +323,7 @@ class EmbeddedNodeTest {
               .join(first.address())
               .set("node.role", "learner"); // a 2-voter leader cannot remove it alone
       second.start().close();
-      first.client().admin().removeNode("n2", true);
+      first.client().admin().forceRemoveNode("n2");
       var failure = assertThrows(RuntimeException.class, second::start);
       assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
     }

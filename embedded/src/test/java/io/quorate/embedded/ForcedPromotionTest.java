@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.client.DataLoss;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -146,10 +147,10 @@ class ForcedPromotionTest {
       var replication = client.replication();
       var statement = replication.planPromotion(next).message();
       if (forced) {
-        assertThrows(
-            UnsafeOperationException.class, () -> replication.promote(next, false), statement);
+        assertThrows(UnsafeOperationException.class, () -> replication.promote(next), statement);
       }
-      assertEquals(next, replication.promote(next, forced).to());
+      assertEquals(
+          next, replication.promote(next, forced ? DataLoss.ACCEPT : DataLoss.REJECT).to());
       var former = primary;
       primary = next;
       var kept = keys(client);

@@ -259,7 +259,7 @@ class InPlaceRestoreTest {
       var backup = backupBeforeTheLastWrite(client);
       removed.close(); // its data directory still lists it as a member
       nodes.remove(removed);
-      client.admin().removeNode("n4", true);
+      client.admin().forceRemoveNode("n4");
       start("n5", Quorate.embedded().join(nodes.getFirst().address()));
       awaitVoters(client, "n1", "n2", "n3", "n5");
       restore(client, backup);

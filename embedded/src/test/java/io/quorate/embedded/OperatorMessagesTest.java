@@ -66,7 +66,7 @@ class OperatorMessagesTest {
       primary.close();
       var admin = replica.client().admin().withTimeout(Duration.ofSeconds(3));
       await().ignoreExceptions().until(() -> !admin.status().writable());
-      var remove = assertThrows(QuorateException.class, () -> admin.removeNode("p", true));
+      var remove = assertThrows(QuorateException.class, () -> admin.forceRemoveNode("p"));
       assertAll(
           () -> assertEquals(Outcome.NOT_APPLIED, remove.outcome(), remove::getMessage),
           () -> assertContains(remove, "primary"),

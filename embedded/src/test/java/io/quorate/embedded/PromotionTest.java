@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.DataLoss;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
@@ -163,7 +164,7 @@ class PromotionTest {
     IntStream.range(0, 300).forEach(i -> n2.client().kv().put("key/" + i, "v" + i));
     kill(n1);
     nodes.remove(n1);
-    var promotion = n2.client().replication().promote("", false);
+    var promotion = n2.client().replication().promote();
     System.out.println(promotion.message());
     var primary = promotion.to().equals("n2") ? n2 : nodes.getLast();
     assertHasKeys(primary.client().kv(), 300);
@@ -205,11 +206,10 @@ class PromotionTest {
           .untilAsserted(
               () -> {
                 var rejection =
-                    assertThrows(
-                        UnsafeOperationException.class, () -> replication.promote("n2", false));
+                    assertThrows(UnsafeOperationException.class, () -> replication.promote("n2"));
                 assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
               });
-      replication.promote("n2", true);
+      replication.promote("n2", DataLoss.ACCEPT);
       starting.join();
       await()
           .until(() -> Files.exists(hookOutput) && Files.readString(hookOutput).equals("n2 2\n"));
@@ -245,7 +245,8 @@ class PromotionTest {
     start("n3", third); // becomes a voter last
     n1.client().kv().put("key/0", "v0");
     var wrongCommand =
-        assertThrows(UnsafeOperationException.class, () -> n1.client().admin().recover(true));
+        assertThrows(
+            UnsafeOperationException.class, () -> n1.client().admin().recover(DataLoss.ACCEPT));
     assertTrue(String.valueOf(wrongCommand.getMessage()).contains("quorate replication promote"));
     var on = n1.client().replication().setAutoFailover(true);
     System.out.println(on.message());
@@ -270,8 +271,8 @@ class PromotionTest {
             .ignoreException(UnsafeOperationException.class)
             .until(admin::planRecovery, p -> !p.done());
     System.out.println(plan.message());
-    assertThrows(UnsafeOperationException.class, () -> admin.recover(false));
-    System.out.println(admin.recover(true).message());
+    assertThrows(UnsafeOperationException.class, () -> admin.recover(DataLoss.REJECT));
+    System.out.println(admin.recover(DataLoss.ACCEPT).message());
     n2.client().kv().put("key/3", "v3");
     start("n3", third);
     start("n1", Quorate.embedded().primary());
@@ -295,7 +296,7 @@ class PromotionTest {
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
     first.close();
     nodes.remove(first);
-    var lowered = replication.promote("n2", false); // n2 configures no mode or quorum
+    var lowered = replication.promote("n2"); // n2 configures no mode or quorum
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
     assertEquals(2, n2.clusterStatus().replication().orElseThrow().members());
     var n1 = start("n1", sync);
@@ -316,7 +317,9 @@ class PromotionTest {
     n3.close();
     nodes.remove(n3);
     var admin = client.admin().withTimeout(Duration.ofSeconds(30));
-    await().ignoreException(UnsafeOperationException.class).until(() -> admin.recover(true).done());
+    await()
+        .ignoreException(UnsafeOperationException.class)
+        .until(() -> admin.recover(DataLoss.ACCEPT).done());
     client.kv().put("alone", "1");
   }
 
@@ -401,7 +404,7 @@ class PromotionTest {
     awaitReplicas(3);
     removed.close(); // its data directory still lists it as a member
     nodes.remove(removed);
-    n1.client().admin().removeNode("n4", true);
+    n1.client().admin().forceRemoveNode("n4");
     assertTrue(n2.promoteToPrimary().done());
     n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "1");
 

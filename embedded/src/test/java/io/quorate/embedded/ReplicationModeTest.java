@@ -99,7 +99,7 @@ class ReplicationModeTest {
   @Test
   void warnsAboutSettingsThatAreNotInEffectAfterAPromotion() {
     try (var client = start("async", 2)) {
-      client.replication().promote("n2", false);
+      client.replication().promote("n2");
       nodes().stop("n1");
       nodes().set("replication.mode", "sync");
       nodes().set("replication.sync_quorum", "2");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
@@ -37,7 +38,7 @@ class RestartedPrimaryTest {
       }
       nodes.stop("n1");
       try (var client = nodes.client("n2").build()) {
-        client.replication().promote("n2", true);
+        client.replication().promote("n2", DataLoss.ACCEPT);
         client.kv().put("key", "new");
       }
       nodes.stop("n2");
@@ -67,7 +68,7 @@ class RestartedPrimaryTest {
       assertUnconfirmed(nodes);
 
       try (var client = nodes.client("n1").build()) {
-        client.replication().promote("n1", true);
+        client.replication().promote("n1", DataLoss.ACCEPT);
         client.kv().put("key", "alone");
       }
       assertTrue(nodes.readyz("n1").startsWith("200"));
@@ -87,7 +88,7 @@ class RestartedPrimaryTest {
       soon().until(() -> Files.exists(pid) && Files.readString(pid).endsWith("\n"));
       var slowHook = ProcessHandle.of(Long.parseLong(Files.readString(pid).strip())).orElseThrow();
       try (var client = nodes.client("n1").build()) {
-        client.replication().promote("n2", false);
+        client.replication().promote("n2");
         // A terminated process has no command, even if its parent has not reaped it yet.
         soon().atMost(Duration.ofSeconds(10)).until(() -> slowHook.info().command().isEmpty());
         soon().until(() -> hooks().contains("up n2 2"));
@@ -96,7 +97,7 @@ class RestartedPrimaryTest {
       }
       nodes.stop("n2");
       try (var client = nodes.client("n1").build()) {
-        client.replication().promote("n1", true);
+        client.replication().promote("n1", DataLoss.ACCEPT);
       }
       soon().until(() -> hooks().contains("up n1 3"));
 

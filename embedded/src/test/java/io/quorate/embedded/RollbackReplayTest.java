@@ -3,6 +3,7 @@ package io.quorate.embedded;
 import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackKey;
@@ -34,7 +35,7 @@ class RollbackReplayTest {
       var starting = CompletableFuture.runAsync(() -> nodes.start("n4"));
       try (var client = nodes.client("n4").build()) {
         soon().ignoreExceptions().until(() -> client.replication().planPromotion("n4") != null);
-        client.replication().promote("n4", true);
+        client.replication().promote("n4", DataLoss.ACCEPT);
         starting.join();
 
         nodes.start("n3");

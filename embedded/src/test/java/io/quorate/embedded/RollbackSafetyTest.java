@@ -180,7 +180,8 @@ class RollbackSafetyTest {
     assertEquals(Map.of("rewritten", "newer"), keys(after));
 
     var rollback = after.replication().rollbacks().getFirst();
-    assertEquals(List.of(WRITTEN_SINCE), statuses(after.replication().replay(rollback, true)));
+    assertEquals(
+        List.of(WRITTEN_SINCE), statuses(after.replication().replayIncludingUnverified(rollback)));
     assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), keys(after));
   }
 
@@ -259,7 +260,7 @@ class RollbackSafetyTest {
       assertEquals(Outcome.UNKNOWN, assertInstanceOf(QuorateException.class, failure).outcome());
     }
     try (var client = nodes.client("n2").build()) {
-      client.replication().promote("n2", false);
+      client.replication().promote("n2");
       nodes.start("n1");
       soon().until(() -> !client.replication().rollbacks().isEmpty());
       var skipped = replayAll(client);

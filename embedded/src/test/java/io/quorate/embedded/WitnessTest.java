@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
@@ -81,7 +82,8 @@ class WitnessTest {
                   rejection.toString().contains("only the witness w is reachable"),
                   rejection::toString);
             });
-    var rejection = assertThrows(UnsafeOperationException.class, () -> admin.recover(true));
+    var rejection =
+        assertThrows(UnsafeOperationException.class, () -> admin.recover(DataLoss.ACCEPT));
     assertTrue(rejection.toString().contains("start n1, n2"), rejection::toString);
 
     stop(witness);
@@ -89,7 +91,13 @@ class WitnessTest {
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       soon()
           .ignoreExceptions()
-          .until(() -> client.admin().withTimeout(Duration.ofSeconds(30)).recover(true).done());
+          .until(
+              () ->
+                  client
+                      .admin()
+                      .withTimeout(Duration.ofSeconds(30))
+                      .recover(DataLoss.ACCEPT)
+                      .done());
       starting.join();
       assertEquals("1", client.kv().get("both").valueString().orElse("lost"));
       client.kv().withTimeout(Duration.ofSeconds(30)).put("after", "1");

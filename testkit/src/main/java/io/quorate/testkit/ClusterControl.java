@@ -329,7 +329,7 @@ public final class ClusterControl {
    */
   public void drain(String node) {
     processes.node(node);
-    var _ = admin.withTimeout(timeout).drainNode(node, false);
+    var _ = admin.withTimeout(timeout).drainNode(node);
   }
 
   /**
@@ -340,7 +340,7 @@ public final class ClusterControl {
    */
   public void undrain(String node) {
     processes.node(node);
-    var _ = admin.withTimeout(timeout).drainNode(node, true);
+    var _ = admin.withTimeout(timeout).undrainNode(node);
   }
 
   // ---- disk faults ----
@@ -571,7 +571,7 @@ public final class ClusterControl {
     var status = admin.status();
     for (var node : status.nodes()) {
       if (node.state().equals("draining")) {
-        var _ = admin.drainNode(node.id(), true);
+        var _ = admin.undrainNode(node.id());
       }
     }
     return Optional.of(status).filter(this::isHealthy);

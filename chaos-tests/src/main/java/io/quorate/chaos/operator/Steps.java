@@ -2,6 +2,7 @@ package io.quorate.chaos.operator;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.MemberRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -188,7 +189,7 @@ final class Steps {
       Await.until(
           node + " is added",
           Deployment.TIMEOUT,
-          () -> admin.addNode(node.address(), "voter").node().equals(node.name()),
+          () -> admin.addNode(node.address(), MemberRole.VOTER).node().equals(node.name()),
           deployment.cluster()::describe);
       deployment.awaitHealthy();
       admin.removeNode(node.name());

@@ -2,8 +2,8 @@ package io.quorate.cli.cluster;
 
 import io.quorate.cli.CommandGroup;
 import io.quorate.client.Admin;
+import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -11,13 +11,16 @@ import picocli.CommandLine.Parameters;
 /** Groups the {@code quorate node} subcommands, which manage cluster membership. */
 @Command(
     name = "node",
+    aliases = "member",
     description = "Manages cluster membership.",
     subcommands = {
+      NodeList.class,
       NodeCommand.Add.class,
       NodeCommand.Remove.class,
       NodeCommand.Promote.class,
       NodeCommand.Demote.class,
       NodeCommand.Drain.class,
+      NodeCommand.Undrain.class,
       NodeOkToStop.class
     })
 public final class NodeCommand extends CommandGroup {
@@ -31,12 +34,6 @@ public final class NodeCommand extends CommandGroup {
       },
       footer = {"", "Example:", "  quorate node add 10.0.0.4:7400 --as learner"})
   static final class Add extends MembershipSubcommand {
-    /** The roles that {@code --as} accepts. */
-    enum Role {
-      VOTER,
-      LEARNER
-    }
-
     @Parameters(paramLabel = "ADDRESS", description = "gRPC address of the node, as HOST:PORT.")
     private String address = "";
 
@@ -44,11 +41,11 @@ public final class NodeCommand extends CommandGroup {
         names = "--as",
         paramLabel = "voter|learner",
         description = "Role of the node (default: voter).")
-    private Role role = Role.VOTER;
+    private MemberRole role = MemberRole.VOTER;
 
     @Override
     MembershipChange change(Admin admin) {
-      return admin.addNode(address, role.name().toLowerCase(Locale.ROOT));
+      return admin.addNode(address, role);
     }
   }
 
@@ -69,7 +66,7 @@ public final class NodeCommand extends CommandGroup {
 
     @Override
     MembershipChange change(Admin admin) {
-      return admin.removeNode(node, force);
+      return force ? admin.forceRemoveNode(node) : admin.removeNode(node);
     }
   }
 
@@ -106,17 +103,31 @@ public final class NodeCommand extends CommandGroup {
       description =
           "Prepares a node for maintenance: transfers leadership away from it and prevents it from"
               + " becoming leader.",
-      footer = {"", "Examples:", "  quorate node drain n1", "  quorate node drain n1 --undo"})
+      footer = {"", "Example:", "  quorate node drain n1"})
   static final class Drain extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Node to drain.")
     private String node = "";
 
-    @Option(names = "--undo", description = "Allows the node to become leader again.")
+    @Option(names = "--undo", hidden = true, description = "Same as `quorate node undrain`.")
     private boolean undo;
 
     @Override
     MembershipChange change(Admin admin) {
-      return admin.drainNode(node, undo);
+      return undo ? admin.undrainNode(node) : admin.drainNode(node);
+    }
+  }
+
+  @Command(
+      name = "undrain",
+      description = "Allows a drained node to become leader again.",
+      footer = {"", "Example:", "  quorate node undrain n1"})
+  static final class Undrain extends MembershipSubcommand {
+    @Parameters(paramLabel = "NODE", description = "Drained node.")
+    private String node = "";
+
+    @Override
+    MembershipChange change(Admin admin) {
+      return admin.undrainNode(node);
     }
   }
 }

@@ -115,6 +115,6 @@ final class ByteEncodingOptions {
         .add("version", kv.version())
         .add("create_index", kv.createIndex())
         .add("modify_index", kv.modifyIndex())
-        .add("lease", kv.leaseId());
+        .add("lease", kv.leaseId().orElse(0));
   }
 }

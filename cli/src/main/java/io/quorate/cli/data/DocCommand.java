@@ -5,6 +5,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.Bytes;
 import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
@@ -141,10 +142,11 @@ public final class DocCommand extends CommandGroup {
 
   private static void print(Output output, String id, WriteDocumentsResult written) {
     if (output.json()) {
-      var fields = Json.fields().add("id", id).add("version", written.version());
+      var fields = Json.fields().add("id", id).add("version", written.version().orElse(0));
       output.document(WriteOptions.add(fields, written.write()));
     } else {
-      output.line("version " + written.version() + ", " + WriteOptions.text(written.write()));
+      var version = written.version().isPresent() ? written.version().getAsLong() : "not known yet";
+      output.line("version " + version + ", " + WriteOptions.text(written.write()));
     }
   }
 
@@ -295,7 +297,7 @@ public final class DocCommand extends CommandGroup {
       if (output().json()) {
         output().document(Json.fields().add("deleted", deleted.deleted()));
       } else {
-        output().line("%,d documents deleted".formatted(deleted.deleted()));
+        output().line(Plural.of(deleted.deleted(), "document") + " deleted");
       }
       return ExitCode.OK;
     }
@@ -419,7 +421,20 @@ public final class DocCommand extends CommandGroup {
         description = "Restricts full-text search to this field. May be repeated.")
     private List<String> fields = new ArrayList<>();
 
-    @Option(names = "--all-words", description = "Requires every search term to match.")
+    /** The values of {@code --operator}. */
+    enum Operator {
+      AND,
+      OR
+    }
+
+    @Option(
+        names = "--operator",
+        paramLabel = "and|or",
+        description =
+            "Whether every search term must match (and), or at least one (or, the default).")
+    private @Nullable Operator operator;
+
+    @Option(names = "--all-words", hidden = true, description = "Same as --operator and.")
     private boolean allWords;
 
     @Option(
@@ -446,6 +461,7 @@ public final class DocCommand extends CommandGroup {
       if (numbers == null && text.isEmpty()) {
         throw usage("specify --text, --vector, --vector-file or --embed");
       }
+      if (allWords && operator == Operator.OR) throw usage("--all-words contradicts --operator or");
       if (!(textWeight > 0)) throw usage("--text-weight must be greater than 0");
       var options =
           new SearchOptions(
@@ -454,7 +470,7 @@ public final class DocCommand extends CommandGroup {
               false,
               exact,
               fields,
-              allWords,
+              allWords || operator == Operator.AND,
               textWeight,
               idsOnly);
       var found = target.search(numbers == null ? new float[0] : numbers, text, options);

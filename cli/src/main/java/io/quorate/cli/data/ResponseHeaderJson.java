@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.client.ResponseHeader;
 import io.quorate.json.Json;
+import java.time.Duration;
 
 /** Converts the response header of a read to JSON. */
 final class ResponseHeaderJson {
@@ -14,9 +15,9 @@ final class ResponseHeaderJson {
         .add("epoch", header.epoch())
         .add("term", header.term())
         .add("applied_index", header.appliedIndex())
-        .add("read_index", header.readIndex())
+        .add("read_index", header.readIndex().orElse(0))
         .add("method", header.method())
-        .add("staleness_ms", header.stalenessMs())
+        .add("staleness_ms", header.staleness().map(Duration::toMillis).orElse(-1L))
         .add("token", header.token().toString());
   }
 }

@@ -86,7 +86,10 @@ final class RollbackReplay extends RollbackSubcommand {
       try {
         var records = new AtomicLong(); // excludes records that are newer on another node
         client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
-        var notReplayed = client.replication().replay(rollback, allowUnverified);
+        var notReplayed =
+            allowUnverified
+                ? client.replication().replayIncludingUnverified(rollback)
+                : client.replication().replay(rollback);
         written += records.get() - notReplayed.size();
         collections += epochs.add(rollback.name()) ? rollback.collections() : 0;
         skipped.addAll(notReplayed);

@@ -119,7 +119,7 @@ abstract class RollbackSubcommand extends ClientCommand {
     return fields
         .add("lost", value(key.rolledBack()))
         .add("now", value(key.current()))
-        .add("lease", key.leaseId())
+        .add("lease", key.leaseId().orElse(0))
         .add("conflict", key.conflict())
         .add("status", status(key))
         .add("reason", reason(key));

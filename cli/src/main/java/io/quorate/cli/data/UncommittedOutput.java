@@ -1,5 +1,6 @@
 package io.quorate.cli.data;
 
+import io.quorate.cli.output.Plural;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.json.Json;
 import java.util.ArrayList;
@@ -19,9 +20,9 @@ public final class UncommittedOutput {
   }
 
   private static Json.Fields json(UncommittedWrites.Target target) {
-    if (!target.collection().isEmpty()) {
+    if (target.collection().isPresent()) {
       return Json.fields()
-          .add("collection", target.collection())
+          .add("collection", target.collection().get())
           .add("id", target.key().isEmpty() ? null : target.key().utf8());
     }
     var fields = ENCODING.addKey(Json.fields(), target.key());
@@ -35,16 +36,16 @@ public final class UncommittedOutput {
     }
     var lines = new ArrayList<String>();
     lines.add(
-        "%d logged writes are not known to be committed. They will take effect, although they may never have been acknowledged:"
-            .formatted(pending.operations()));
+        "%s may not be committed and may never have been acknowledged, but will take effect:"
+            .formatted(Plural.of(pending.operations(), "logged write")));
     pending.targets().forEach(target -> lines.add("  " + text(target)));
     if (pending.truncated()) lines.add("  and more");
     return lines;
   }
 
   private static String text(UncommittedWrites.Target target) {
-    if (!target.collection().isEmpty()) {
-      return target.collection()
+    if (target.collection().isPresent()) {
+      return target.collection().get()
           + ": "
           + (target.key().isEmpty() ? "(any document)" : target.key().utf8());
     }

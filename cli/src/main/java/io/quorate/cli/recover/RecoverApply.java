@@ -3,6 +3,7 @@ package io.quorate.cli.recover;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.replication.PromotionOutput;
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,7 +27,8 @@ final class RecoverApply extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var admin = client.admin();
-    PromotionOutput.execute(output(), admin.planRecovery(), () -> admin.recover(acceptLoss));
+    var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
+    PromotionOutput.execute(output(), admin.planRecovery(), () -> admin.recover(dataLoss));
     return ExitCode.OK;
   }
 }

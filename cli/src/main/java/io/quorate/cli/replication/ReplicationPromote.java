@@ -2,6 +2,7 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  quorate replication promote --node n2 --plan   # show the impact first",
+      "  quorate replication promote --node n2 --dry-run   # show the impact first",
       "  quorate replication promote --node n2"
     })
 final class ReplicationPromote extends ClientCommand {
@@ -27,8 +28,10 @@ final class ReplicationPromote extends ClientCommand {
       description = "Name, ID or address of the replica (default: the most up-to-date replica).")
   private String node = "";
 
-  @Option(names = "--plan", description = "Shows what would happen, without changing anything.")
-  private boolean plan;
+  @Option(
+      names = {"--dry-run", "--plan"},
+      description = "Shows what would happen, without changing anything.")
+  private boolean dryRun;
 
   @Option(
       names = "--accept-loss",
@@ -39,10 +42,11 @@ final class ReplicationPromote extends ClientCommand {
   protected int run(QuorateClient client) {
     var replication = client.replication();
     var promotion = replication.planPromotion(node);
-    if (plan) {
+    if (dryRun) {
       PromotionOutput.print(output(), promotion);
     } else {
-      PromotionOutput.execute(output(), promotion, () -> replication.promote(node, acceptLoss));
+      var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
+      PromotionOutput.execute(output(), promotion, () -> replication.promote(node, dataLoss));
     }
     return ExitCode.OK;
   }

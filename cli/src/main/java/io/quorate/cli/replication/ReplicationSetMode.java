@@ -2,6 +2,7 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,7 +48,9 @@ final class ReplicationSetMode extends ClientCommand {
       throw usage("--sync-quorum must be at least 1; found " + syncQuorum);
     }
     var quorum = syncQuorum == null ? 0 : syncQuorum;
-    PromotionOutput.print(output(), client.replication().setMode(mode, quorum, acceptLoss));
+    PromotionOutput.print(
+        output(),
+        client.replication().setMode(mode, quorum, acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT));
     return ExitCode.OK;
   }
 }

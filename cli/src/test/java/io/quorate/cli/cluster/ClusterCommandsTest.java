@@ -155,4 +155,24 @@ class ClusterCommandsTest {
     var out = runOk("status").out();
     assertTrue(out.contains("at risk: no other node has confirmed"), out);
   }
+
+  @Test
+  void listsTheMembers() {
+    var out = runOk("member", "list").out();
+    assertTrue(out.contains("n1    " + cluster.address(0)), out);
+    var json = JsonDocument.of(runOk("node", "list", "-o", "json").out());
+    assertEquals("follower", json.get("2.role"));
+  }
+
+  @Test
+  void membershipRequestsNameTheirSender() {
+    assertTrue(runOk("node", "add", "h:1").out().startsWith("voter at h:1 by quorate-cli"));
+    assertTrue(runOk("node", "drain", "n1").out().startsWith("drained by quorate-cli"));
+  }
+
+  @Test
+  void undrainCancelsADrain() {
+    assertTrue(runOk("node", "undrain", "n1").out().startsWith("undrained"));
+    assertTrue(runOk("node", "drain", "n1", "--undo").out().startsWith("undrained"));
+  }
 }

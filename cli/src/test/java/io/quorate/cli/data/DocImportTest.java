@@ -249,7 +249,7 @@ class DocImportTest {
     }
     doc(ExitCode.USAGE, "delete");
     doc(ExitCode.USAGE, "delete", "a", "--all");
-    assertContains("1 documents deleted", runOk("delete", "--all"));
+    assertContains("1 document deleted", runOk("delete", "--all"));
   }
 
   @Test

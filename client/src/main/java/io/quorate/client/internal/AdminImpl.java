@@ -3,8 +3,10 @@ package io.quorate.client.internal;
 import io.grpc.MethodDescriptor;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
+import io.quorate.client.DataLoss;
 import io.quorate.client.Election;
 import io.quorate.client.LeaderChange;
+import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.OkToStopResult;
@@ -27,6 +29,7 @@ import io.quorate.proto.v1.TransferRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -35,7 +38,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public Admin withTimeout(Duration newTimeout) {
-    return new AdminImpl(unary, newTimeout, clientName);
+    return new AdminImpl(unary, CallOptions.requirePositive(newTimeout), clientName);
   }
 
   @Override
@@ -64,8 +67,9 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   @Override
-  public PromotionResult recover(boolean acceptLoss) {
-    return new PromotionCalls(unary, timeout).send(recoveryRequest().setAcceptLoss(acceptLoss));
+  public PromotionResult recover(DataLoss dataLoss) {
+    return new PromotionCalls(unary, timeout)
+        .send(recoveryRequest().setAcceptLoss(dataLoss == DataLoss.ACCEPT));
   }
 
   private static PromotionRequest.Builder recoveryRequest() {
@@ -134,11 +138,12 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   @Override
-  public MembershipChange addNode(String address, String as) {
+  public MembershipChange addNode(String address, MemberRole role) {
     var request =
         AddNodeRequest.newBuilder()
             .setAddress(address)
-            .setAs(as)
+            .setAs(role.name().toLowerCase(Locale.ROOT))
+            .setBy(clientName)
             .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout))
             .build();
     return toMembershipChange(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
@@ -146,12 +151,12 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public MembershipChange removeNode(String node) {
-    return removeNode(node, false);
+    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node));
   }
 
   @Override
-  public MembershipChange removeNode(String node, boolean force) {
-    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node).setForce(force));
+  public MembershipChange forceRemoveNode(String node) {
+    return sendNodeRequest(ClusterGrpc.getRemoveNodeMethod(), request(node).setForce(true));
   }
 
   @Override
@@ -165,8 +170,13 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   @Override
-  public MembershipChange drainNode(String node, boolean undo) {
-    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node).setUndo(undo));
+  public MembershipChange drainNode(String node) {
+    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node));
+  }
+
+  @Override
+  public MembershipChange undrainNode(String node) {
+    return sendNodeRequest(ClusterGrpc.getDrainNodeMethod(), request(node).setUndo(true));
   }
 
   @Override
@@ -251,7 +261,10 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   private NodeRequest.Builder request(String node) {
-    return NodeRequest.newBuilder().setNode(node).setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout));
+    return NodeRequest.newBuilder()
+        .setNode(node)
+        .setBy(clientName)
+        .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout));
   }
 
   private static MembershipChange toMembershipChange(MembershipReply reply) {

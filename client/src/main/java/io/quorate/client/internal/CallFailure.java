@@ -141,7 +141,7 @@ record CallFailure(QuorateException exception) {
             message.toString(),
             retryable,
             retryAfterMs == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(retryAfterMs)),
-            node,
+            Decode.nonEmpty(node),
             history,
             operation,
             null);

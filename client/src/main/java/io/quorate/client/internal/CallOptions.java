@@ -51,9 +51,13 @@ record CallOptions(
   }
 
   CallOptions with(Duration newTimeout) {
-    if (newTimeout.isNegative() || newTimeout.isZero()) {
-      throw new IllegalArgumentException("timeout must be positive; found " + newTimeout);
+    return new CallOptions(requirePositive(newTimeout), consistency, preference, concern, token);
+  }
+
+  static Duration requirePositive(Duration timeout) {
+    if (timeout.isNegative() || timeout.isZero()) {
+      throw new IllegalArgumentException("timeout must be positive; found " + timeout);
     }
-    return new CallOptions(newTimeout, consistency, preference, concern, token);
+    return timeout;
   }
 }

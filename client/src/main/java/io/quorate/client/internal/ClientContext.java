@@ -197,7 +197,7 @@ final class ClientContext {
                 + " of CPU time or paused, or a callback may be blocking the thread",
             true,
             Optional.empty(),
-            "",
+            Optional.empty(),
             List.of(),
             Optional.ofNullable(call == null ? null : call.operationId()),
             null));
@@ -231,7 +231,7 @@ final class ClientContext {
             "internal error in the client (please report this bug): " + cause,
             false,
             Optional.empty(),
-            "",
+            Optional.empty(),
             List.of(),
             Optional.empty(),
             cause));

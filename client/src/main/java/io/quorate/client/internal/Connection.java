@@ -299,7 +299,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
           if (!closed) {
             node.rejection = Failures.error(trailers);
           }
-          close(Failures.text(status, trailers));
+          close(Failures.text(node.address(), status, trailers));
         });
   }
 

@@ -20,6 +20,7 @@ import io.quorate.proto.v1.WriteReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Converts protobuf messages to the client's API types. */
 final class Decode {
@@ -41,7 +42,7 @@ final class Decode {
         kv.getVersion(),
         kv.getCreateIndex(),
         kv.getModifyIndex(),
-        kv.getLeaseId());
+        nonZero(kv.getLeaseId()));
   }
 
   static List<KeyValue> keyValues(List<io.quorate.proto.v1.KeyValue> kvs) {
@@ -59,9 +60,11 @@ final class Decode {
         header.getEpoch(),
         header.getTerm(),
         header.getAppliedIndex(),
-        header.getReadIndex(),
+        nonZero(header.getReadIndex()),
         header.getMethod(),
-        header.getStalenessMs(),
+        header.getStalenessMs() < 0
+            ? Optional.empty()
+            : Optional.of(Duration.ofMillis(header.getStalenessMs())),
         token(header.getToken()));
   }
 
@@ -157,7 +160,7 @@ final class Decode {
   static Topology topology(io.quorate.proto.v1.Topology topology) {
     return new Topology(
         topology.getTerm(),
-        topology.getLeader().isEmpty() ? Optional.empty() : Optional.of(topology.getLeader()),
+        nonEmpty(topology.getLeader()),
         topology.getNodesList().stream()
             .map(
                 node ->
@@ -167,8 +170,18 @@ final class Decode {
                         node.getVoter(),
                         node.getServing(),
                         node.getId(),
-                        node.getRegion(),
+                        nonEmpty(node.getRegion()),
                         node.hasReadWeight() ? node.getReadWeight() : 1))
             .toList());
+  }
+
+  /** Converts a protobuf string in which the empty string means absent. */
+  static Optional<String> nonEmpty(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(text);
+  }
+
+  /** Converts a protobuf number in which zero means absent. */
+  static OptionalLong nonZero(long value) {
+    return value == 0 ? OptionalLong.empty() : OptionalLong.of(value);
   }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DocumentCodec {
   /**
-   * The maximum nesting depth of maps and lists. Protobuf cannot parse messages that are nested
-   * much more deeply.
+   * The maximum nesting depth of a filter. Protobuf cannot parse messages that are nested much more
+   * deeply. Metadata never reaches this limit, because {@link Document} flattens nested maps.
    */
   private static final int MAX_DEPTH = 20;
 
@@ -162,14 +162,18 @@ final class DocumentCodec {
         .getMetadata()
         .getFieldsList()
         .forEach(field -> metadata.put(field.getName(), value(field.getValue())));
-    return Document.stored(
+    var stored =
+        Document.stored(
             document.getId(),
             vector,
             metadata,
             document.getVersion(),
             document.getCreateIndex(),
-            document.getModifyIndex())
-        .withOmitted(document.getVectorOmitted(), document.getMetadataOmitted());
+            document.getModifyIndex());
+    if (document.getVectorOmitted()) {
+      stored = stored.withVectorOmitted();
+    }
+    return document.getMetadataOmitted() ? stored.withMetadataOmitted() : stored;
   }
 
   private static @Nullable Object value(Value value) {

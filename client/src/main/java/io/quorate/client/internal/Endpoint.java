@@ -96,7 +96,7 @@ final class Endpoint {
     name = member.name();
     voter = member.voter();
     serving = member.serving();
-    region = member.region();
+    region = member.region().orElse("");
     readWeight = member.readWeight();
   }
 

@@ -44,6 +44,12 @@ final class Failures {
       Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Error NO_ERROR = Error.getDefaultInstance();
 
+  /** The part of Netty's error message that shows "HTTP/" in place of the first HTTP/2 frame. */
+  private static final String HTTP_1_RESPONSE = "first 5 bytes: 485454502f";
+
+  /** The default distance from a node's client port to its HTTP port. */
+  private static final int HTTP_PORT_OFFSET = 2;
+
   private Failures() {}
 
   /**
@@ -160,7 +166,8 @@ final class Failures {
         : error.getCode() + " " + error.getMessage();
   }
 
-  static String text(Status status, @Nullable Metadata trailers) {
+  /** Describes a failed gRPC call to the node at {@code address}. */
+  static String text(String address, Status status, @Nullable Metadata trailers) {
     var error = error(trailers);
     if (error != null) {
       return text(error);
@@ -176,6 +183,13 @@ final class Failures {
           + "; either the node's version is too old for this request, or this is not its client"
           + " port (base_port, the first of its ports)";
     }
-    return cause == null || cause.getMessage() == null ? text : text + ": " + cause.getMessage();
+    if (cause == null || cause.getMessage() == null) {
+      return text;
+    }
+    if (cause.getMessage().contains(HTTP_1_RESPONSE)) {
+      var port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+      return port + " is the HTTP port; use the client port, normally " + (port - HTTP_PORT_OFFSET);
+    }
+    return text + ": " + cause.getMessage();
   }
 }

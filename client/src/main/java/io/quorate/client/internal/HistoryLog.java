@@ -32,6 +32,7 @@ import io.quorate.history.RecorderOptions;
 import io.quorate.history.Version;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -305,7 +306,7 @@ final class HistoryLog implements AutoCloseable {
       Consistency consistency,
       long attempts) {
     var name = consistency.toString().split(":", 2)[0].toLowerCase(Locale.ROOT);
-    var staleness = header.stalenessMs() < 0 ? null : (Long) header.stalenessMs();
+    var staleness = header.staleness().map(Duration::toMillis).orElse(null);
     var version = found.map(HistoryLog::version).orElse(null);
     var completion = new Completion(version, header.node(), null, name, staleness);
     read.ok(value(found), completion.withAttempts(attempts));

@@ -85,7 +85,7 @@ final class InFlightLimiter {
                 .formatted(maxCalls, maxUnits),
             true,
             Optional.empty(),
-            "",
+            Optional.empty(),
             List.of(),
             Optional.empty(),
             null));

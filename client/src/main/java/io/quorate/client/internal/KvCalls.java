@@ -264,7 +264,7 @@ class KvCalls {
               error.getMessage(),
               false,
               Optional.empty(),
-              error.getNode(),
+              Decode.nonEmpty(error.getNode()),
               List.of(),
               Optional.of(id),
               null);

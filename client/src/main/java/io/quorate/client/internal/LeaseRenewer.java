@@ -24,6 +24,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private final ClientContext context;
   private final LeaseCalls leases;
   private final CallOptions callOptions;
+  private final CallOptions revokeOptions;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile Lease lease;
   private volatile @Nullable Future<?> renewal;
@@ -33,6 +34,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     this.context = context;
     this.leases = leases;
     this.lease = lease;
+    this.revokeOptions = callOptions;
     // Cap the timeout so that there is time for another renewal if one fails. Use the default
     // write concern so that a renewal does not wait for an unavailable member, which it does not
     // need.
@@ -130,6 +132,16 @@ final class LeaseRenewer implements LeaseKeepAlive {
   @Override
   public CompletableFuture<Void> completion() {
     return ended.copy();
+  }
+
+  @Override
+  public void closeAndRevoke() {
+    close();
+    try {
+      var unused = new LeasesImpl(context, leases, revokeOptions).revoke(lease.id());
+    } catch (NotFoundException e) {
+      // The lease has already expired or been revoked.
+    }
   }
 
   @Override

@@ -80,7 +80,7 @@ record PromotionCalls(
             .map(
                 target ->
                     new UncommittedWrites.Target(
-                        target.getCollection(),
+                        Decode.nonEmpty(target.getCollection()),
                         Decode.bytes(target.getKey()),
                         target.hasEnd()
                             ? Optional.of(Decode.bytes(target.getEnd()))

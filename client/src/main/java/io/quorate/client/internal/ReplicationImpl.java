@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Replica;
@@ -78,12 +79,12 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   }
 
   @Override
-  public PromotionResult promote(String node, boolean acceptLoss) {
+  public PromotionResult promote(String node, DataLoss dataLoss) {
     return new PromotionCalls(unary, timeout)
         .send(
             PromotionRequest.newBuilder()
                 .setNode(node)
-                .setAcceptLoss(acceptLoss)
+                .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
                 .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
   }
 
@@ -96,13 +97,13 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   }
 
   @Override
-  public PromotionResult setMode(String mode, int syncQuorum, boolean acceptLoss) {
+  public PromotionResult setMode(String mode, int syncQuorum, DataLoss dataLoss) {
     return new PromotionCalls(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
         .send(
             PromotionRequest.newBuilder()
                 .setMode(mode)
                 .setSyncQuorum(syncQuorum)
-                .setAcceptLoss(acceptLoss)
+                .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
                 .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
   }
 
@@ -165,8 +166,13 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   }
 
   @Override
-  public List<RolledBackRecord> replay(Rollback rollback, boolean allowUnverified) {
-    return new RollbackReplay(kv, rollback, listRollbacks()).replay(allowUnverified);
+  public List<RolledBackRecord> replay(Rollback rollback) {
+    return new RollbackReplay(kv, rollback, listRollbacks()).replay(/* allowUnverified= */ false);
+  }
+
+  @Override
+  public List<RolledBackRecord> replayIncludingUnverified(Rollback rollback) {
+    return new RollbackReplay(kv, rollback, listRollbacks()).replay(/* allowUnverified= */ true);
   }
 
   @Override

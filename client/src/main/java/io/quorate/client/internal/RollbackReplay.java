@@ -219,7 +219,13 @@ final class RollbackReplay {
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
-        new RolledBackKey(key, lost, current.map(KeyValue::value), record.getLeaseId(), status, ""),
+        new RolledBackKey(
+            key,
+            lost,
+            current.map(KeyValue::value),
+            Decode.nonZero(record.getLeaseId()),
+            status,
+            ""),
         current.map(KeyValue::modifyIndex).orElse(0L));
   }
 

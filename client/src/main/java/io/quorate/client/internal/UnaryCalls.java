@@ -100,14 +100,16 @@ final class UnaryCalls {
       } catch (StatusRuntimeException failed) {
         var error = Failures.error(failed.getTrailers());
         attempts.add(
-            connection.node() + ": " + Failures.text(failed.getStatus(), failed.getTrailers()));
+            connection.node()
+                + ": "
+                + Failures.text(last, failed.getStatus(), failed.getTrailers()));
         var retry = idempotent ? isRetryable(error) : hadNoEffect(error);
         // Do not start an attempt that the deadline could cut short, because that would turn a
         // known outcome into an unknown one.
         var delay = BACKOFF.delay(count) + (idempotent ? 0 : MIN_RETRY_TIME_NANOS);
         remaining = scope.deadline() - System.nanoTime();
         if (!retry || remaining <= delay || Thread.currentThread().isInterrupted()) {
-          throw exception(failed, error, idempotent, connection.node().name, attempts);
+          throw exception(failed, error, idempotent, connection.node().name, last, attempts);
         }
         LockSupport.parkNanos(BACKOFF.delay(count));
       }
@@ -159,11 +161,12 @@ final class UnaryCalls {
       }
       return callOnce(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
-      var text = address + ": " + Failures.text(failed.getStatus(), failed.getTrailers());
+      var text = address + ": " + Failures.text(address, failed.getStatus(), failed.getTrailers());
       throw exception(
           failed,
           Failures.error(failed.getTrailers()),
           idempotent,
+          address,
           address,
           new ArrayList<>(List.of(text)));
     } finally {
@@ -260,13 +263,14 @@ final class UnaryCalls {
       @Nullable Error error,
       boolean idempotent,
       String node,
+      String address,
       List<String> attempts) {
     var code = error == null ? code(failed.getStatus()) : Failures.code(error.getCode());
     var unimplemented = failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
     var outcome = idempotent || unimplemented ? Outcome.NOT_APPLIED : outcome(error);
     var message =
         error == null
-            ? Failures.text(failed.getStatus(), failed.getTrailers())
+            ? Failures.text(address, failed.getStatus(), failed.getTrailers())
             : error.getMessage();
     if (outcome == Outcome.UNKNOWN) {
       message += "; the operation may have been applied: check the cluster status to find out";
@@ -278,7 +282,7 @@ final class UnaryCalls {
             message,
             isRetryable(error),
             Optional.empty(),
-            error == null || error.getNode().isEmpty() ? node : error.getNode(),
+            Optional.of(error == null || error.getNode().isEmpty() ? node : error.getNode()),
             attempts,
             Optional.empty(),
             failed);

@@ -25,6 +25,6 @@ class FailuresTest {
   @Test
   void wrongPortErrorPointsToTheClientPort() {
     var status = Status.UNIMPLEMENTED.withDescription("Method not found: quorate.v1.Kv/Stream");
-    assertTrue(Failures.text(status, null).contains("base_port"));
+    assertTrue(Failures.text("n1:7401", status, null).contains("base_port"));
   }
 }

@@ -17,11 +17,11 @@ public record Drain(String node, Admin admin) implements Fault {
 
   @Override
   public void inject() {
-    var _ = admin.withTimeout(TIMEOUT).drainNode(node, false);
+    var _ = admin.withTimeout(TIMEOUT).drainNode(node);
   }
 
   @Override
   public void undo() {
-    var _ = admin.withTimeout(TIMEOUT).drainNode(node, true);
+    var _ = admin.withTimeout(TIMEOUT).undrainNode(node);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.harness.fault;
 
+import io.quorate.client.DataLoss;
 import io.quorate.client.Replication;
 import io.quorate.harness.local.LocalCluster;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class PrimaryKill implements Fault {
       killed.add(kill);
       kill.inject();
       if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());
-      primary = replication.promote("", true).to();
+      primary = replication.promote(DataLoss.ACCEPT).to();
     }
   }
 

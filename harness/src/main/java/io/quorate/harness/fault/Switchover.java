@@ -22,6 +22,6 @@ public record Switchover(
 
   @Override
   public void inject() {
-    var _ = replication.withTimeout(TIMEOUT).promote(replica, false);
+    var _ = replication.withTimeout(TIMEOUT).promote(replica);
   }
 }

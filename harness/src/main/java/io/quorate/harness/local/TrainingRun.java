@@ -127,9 +127,9 @@ public final class TrainingRun {
       if (promotes) { // avoids class loading during a real failover
         var replication = client.replication().withTimeout(TIMEOUT);
         replication.setAutoFailover(false);
-        replication.promote("", false);
+        replication.promote();
         kv.put("key", "value");
-        replication.promote("", false);
+        replication.promote();
         kv.put("key", "value");
         replication.setAutoFailover(true);
       }
