@@ -38,22 +38,21 @@ abstract class LeaderSubcommand extends ClientCommand {
                   .add("previous", Names.orNull(change.previous()))
                   .add("term", change.term())
                   .add("took_ms", change.took().toMillis()));
-    } else if (change.leader().equals(change.previous()) && change.took().isZero()) {
-      output()
-          .line(
-              "%s is already the leader in %s; no election was held"
-                  .formatted(change.leader(), Terms.format(change.term())));
     } else {
-      output()
-          .line(
-              "%s is the leader in %s (previous leader: %s; took %d ms)"
-                  .formatted(
-                      change.leader(),
-                      Terms.format(change.term()),
-                      Names.orNone(change.previous()),
-                      change.took().toMillis()));
+      output().line(describe(change));
     }
     return ExitCode.OK;
+  }
+
+  static String describe(LeaderChange change) {
+    var term = Terms.format(change.term());
+    if (change.leader().equals(change.previous()) && change.took().isZero()) {
+      return "%s is already the leader in %s; no election was held"
+          .formatted(change.leader(), term);
+    }
+    return "%s is the leader in %s (previous leader: %s; took %d ms)"
+        .formatted(
+            change.leader(), term, Names.orNone(change.previous()), change.took().toMillis());
   }
 
   private static void awaitWritable(
