@@ -1,6 +1,9 @@
 package io.quorate.cli;
 
+import io.quorate.client.ErrorCode;
+import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 
 /**
  * Base class for commands that connect to the cluster. Opens a client, runs the command, and closes
@@ -15,7 +18,25 @@ public abstract class ClientCommand extends Subcommand {
   @Override
   public final Integer call() throws Exception {
     try (var client = connect()) {
-      return run(client);
+      try {
+        return run(client);
+      } catch (QuorateException | CommandFailure e) {
+        var cause = e instanceof CommandFailure ? e.getCause() : e;
+        if (cause instanceof QuorateException failure && reachedNoNode(client, failure)) {
+          throw CommandFailure.unreachable(root().endpoints(), failure);
+        }
+        throw e;
+      }
     }
+  }
+
+  /** Returns whether a call failed because none of the endpoints has ever responded. */
+  private boolean reachedNoNode(QuorateClient client, QuorateException e) {
+    return (e.code() == ErrorCode.UNAVAILABLE || e.code() == ErrorCode.TIMEOUT)
+        && e.outcome() == Outcome.NOT_APPLIED
+        && e.node().isEmpty()
+        && client.topology().nodes().isEmpty()
+        // Some commands contact a node that is named by an option instead.
+        && root().endpoints().stream().anyMatch(String.valueOf(e.getMessage())::contains);
   }
 }

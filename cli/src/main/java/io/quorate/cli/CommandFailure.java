@@ -104,11 +104,16 @@ public final class CommandFailure extends RuntimeException {
         details.add("succeeded", transaction.succeeded());
       }
     }
-    return new CommandFailure(
-        exitCode, String.valueOf(e.getMessage()), details, explain(e, operation));
+    var failure =
+        new CommandFailure(
+            exitCode, String.valueOf(e.getMessage()), details, explain(e, operation));
+    failure.initCause(e);
+    return failure;
   }
 
-  /** Returns the failure of a command that reached none of its endpoints, with the cause for each. */
+  /**
+   * Returns the failure of a command that reached none of its endpoints, with the cause for each.
+   */
   static CommandFailure unreachable(List<String> endpoints, QuorateException e) {
     var failure = of(e);
     var message =

@@ -133,7 +133,13 @@ public final class QuorateCommand extends CommandGroup {
   }
 
   private static List<String> split(String text) {
-    return Arrays.stream(text.split(",")).map(String::strip).toList();
+    return Arrays.stream(text.split(",")).map(QuorateCommand::hostAndPort).toList();
+  }
+
+  /** Accepts {@code http://HOST:PORT} as well as {@code HOST:PORT}, as etcdctl does. */
+  private static String hostAndPort(String endpoint) {
+    var text = endpoint.strip();
+    return text.startsWith("http://") ? text.replaceAll("^http://|/$", "") : text;
   }
 
   public Duration timeout() {

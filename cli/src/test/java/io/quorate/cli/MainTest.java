@@ -187,6 +187,9 @@ class MainTest {
         "leader step-down",
         "leader transfer n2",
         "election list",
+        "failover",
+        "switchover",
+        "node list",
         "node remove n2",
         "node ok-to-stop n2",
         "replication status",
@@ -198,6 +201,8 @@ class MainTest {
   void exitsWith3IfTheClusterIsUnreachable(String line) {
     var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
     assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
+    var cause = "quorate: no node responds at 127.0.0.1:1; run `quorate up`, or set --endpoints";
+    assertTrue(result.err().startsWith(cause), result::toString);
   }
 
   @Test

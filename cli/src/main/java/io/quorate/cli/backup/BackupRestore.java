@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
-      "  quorate backup restore /mnt/backups --in-place --plan   # show what would be lost"
+      "  quorate backup restore /mnt/backups --in-place --dry-run   # show what would be lost"
     })
 final class BackupRestore extends Subcommand {
   /** How long to wait for the nodes to switch to the backup after they have copied it. */
@@ -56,7 +56,7 @@ final class BackupRestore extends Subcommand {
   private Map<String, String> settings = new TreeMap<>();
 
   @Option(
-      names = "--plan",
+      names = {"--dry-run", "--plan"},
       description =
           "Verifies the backup and shows what would be restored, without changing anything.")
   private boolean plan;

@@ -1,5 +1,6 @@
 package io.quorate.cli.bench;
 
+import io.quorate.cli.output.Plural;
 import io.quorate.harness.load.LoadPlan;
 import io.quorate.harness.load.LoadRun;
 import io.quorate.harness.load.OperationKind;
@@ -32,7 +33,7 @@ record BenchConfig(
   String title() {
     var load =
         switch (schedule) {
-          case Schedule.Closed closed -> "%,d callers".formatted(closed.callers());
+          case Schedule.Closed closed -> Plural.of(closed.callers(), "caller");
           case Schedule.Open open -> "%,.1f operations per second".formatted(open.rate());
         };
     return "%s: %s over %,d %s, %,d keys, values of %,d bytes, %,d s after %,d s of warm-up"

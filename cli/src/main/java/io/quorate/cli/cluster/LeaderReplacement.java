@@ -82,7 +82,8 @@ abstract class LeaderReplacement extends ClientCommand {
     var plan =
         to.equals(from)
             ? to + " is already the leader"
-            : "%s will replace %s as the leader. No acknowledged writes will be lost".formatted(to, from);
+            : "%s will replace %s as the leader. No acknowledged writes will be lost"
+                .formatted(to, from);
     print(from, to, plan);
   }
 

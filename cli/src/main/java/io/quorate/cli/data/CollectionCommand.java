@@ -4,6 +4,7 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
@@ -145,11 +146,11 @@ public final class CollectionCommand extends CommandGroup {
     protected int run(QuorateClient client) throws IOException {
       var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
-        Confirmation.require(terminal(), "This deletes %,d documents.".formatted(documents));
+        Confirmation.require(terminal(), "This deletes " + Plural.of(documents, "document") + ".");
       }
       var dropped = client.collection(name).drop();
       if (output().json()) output().document(DocumentParser.json(dropped));
-      else output().line("%s dropped, %,d documents".formatted(name, dropped.documents()));
+      else output().line(name + " dropped, " + Plural.of(dropped.documents(), "document"));
       return ExitCode.OK;
     }
   }
@@ -165,13 +166,17 @@ public final class CollectionCommand extends CommandGroup {
     }
     var options = collection.options();
     output.line(
-        "%s: %,d documents, %s%s%s"
+        "%s: %s, %s%s%s"
             .formatted(
                 collection.name(),
-                collection.documents(),
+                Plural.of(collection.documents(), "document"),
                 options.dimension() == 0
                     ? "no vectors"
-                    : "%d dimensions, %s".formatted(options.dimension(), metric(collection)),
+                    : "%d dimension%s, %s"
+                        .formatted(
+                            options.dimension(),
+                            options.dimension() == 1 ? "" : "s",
+                            metric(collection)),
                 options.indexes().isEmpty()
                     ? ""
                     : ", indexes on " + String.join(", ", options.indexes()),
@@ -183,10 +188,10 @@ public final class CollectionCommand extends CommandGroup {
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(
-            "%s: %,d documents are indexed on the responding node%s"
+            "%s: %s indexed on the responding node%s"
                 .formatted(
                     index.content(),
-                    index.documents(),
+                    Plural.of(index.documents(), "document"),
                     index.remaining().isZero()
                         ? ""
                         : ", complete in about %,d s"

@@ -1,6 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.output.Output;
+import io.quorate.cli.output.Plural;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.json.Json;
 
@@ -13,8 +14,11 @@ final class DeletedRange {
       output.document(
           WriteOptions.add(Json.fields().add("deleted", result.deleted()), result.write()));
     } else {
-      var keys = result.deleted() == 1 ? " key, " : " keys, ";
-      output.line("deleted " + result.deleted() + keys + WriteOptions.text(result.write()));
+      output.line(
+          "deleted "
+              + Plural.of(result.deleted(), "key")
+              + ", "
+              + WriteOptions.text(result.write()));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncDocumentCollection;
 import io.quorate.client.Document;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -112,8 +112,7 @@ final class DocImport extends ClientCommand {
     long withoutVector;
     try (var source = open(client.collection(collection).withTimeout(timeout));
         var progress =
-            new ProgressLine(
-                terminal(), count -> String.format(Locale.ROOT, "imported %,d documents", count))) {
+            new ProgressLine(terminal(), count -> "imported " + Plural.of(count, "document"))) {
       send(source, target, progress);
       withoutVector = source.withoutVector();
     }
@@ -128,13 +127,16 @@ final class DocImport extends ClientCommand {
     } else {
       output()
           .line(
-              "imported %,d documents in %.1f s: %,.0f documents/s"
-                  .formatted(imported, seconds, imported / Math.max(seconds, 0.001)));
+              "imported %s in %.1f s: %,.0f documents/s"
+                  .formatted(
+                      Plural.of(imported, "document"),
+                      seconds,
+                      imported / Math.max(seconds, 0.001)));
       if (withoutVector > 0) {
         output()
             .note(
-                "%,d documents have no vector; a vector search will not find them"
-                    .formatted(withoutVector));
+                "%s no vector and will not be found by a vector search"
+                    .formatted(Plural.of(withoutVector, "document", "has", "have")));
       }
     }
     return ExitCode.OK;
@@ -187,8 +189,8 @@ final class DocImport extends ClientCommand {
       if (collectionDropped) throw e;
       throw e.withContext(
           "",
-          "%,d documents were written; use --skip %d to resume."
-              .formatted(imported, skip + imported));
+          "%s written; use --skip %d to resume."
+              .formatted(Plural.of(imported, "document", "was", "were"), skip + imported));
     }
   }
 

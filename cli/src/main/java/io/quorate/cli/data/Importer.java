@@ -4,6 +4,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.data.ImportJournal.Checkpoint;
 import io.quorate.cli.data.Pairs.Pair;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncKv;
 import io.quorate.client.PutResult;
@@ -111,8 +112,8 @@ final class Importer {
       throw CommandFailure.ofBatch(failure, keys > 0, inFlight.stream().map(PendingPut::put))
           .withContext(
               position,
-              "%,d keys were imported; run the same command again to resume."
-                  .formatted(checkpoint.pairs()));
+              Plural.of(checkpoint.pairs(), "key", "was", "were")
+                  + " imported; run the same command again to resume.");
     }
     checkpoint = oldest.checkpointAfter();
     keys++;

@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArguments;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
@@ -12,7 +13,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,15 +61,13 @@ final class KvExport extends ClientCommand {
     var count = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
-        var progress =
-            new ProgressLine(
-                terminal(), keys -> String.format(Locale.ROOT, "exported %,d keys", keys))) {
+        var progress = new ProgressLine(terminal(), keys -> "exported " + Plural.of(keys, "key"))) {
       for (var kv : cursor) {
         out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);
       }
     }
-    output().note("exported %,d keys".formatted(count));
+    output().note("exported " + Plural.of(count, "key"));
     return ExitCode.OK;
   }
 

@@ -6,6 +6,7 @@ import io.quorate.client.Bytes;
 import io.quorate.client.GetResult;
 import io.quorate.client.KeyValue;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanOptions;
 import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  quorate kv get user:1",
+      "  quorate kv get user: --prefix",
       "  quorate kv get photo:1 --raw > ada.jpg",
       "  quorate kv get user:1 --consistency bounded:500ms --preference nearest -o json"
     })
@@ -35,6 +37,12 @@ final class KvGet extends ClientCommand {
 
   @Option(names = "--raw", description = "Prints the value without escaping or a trailing newline.")
   private boolean raw;
+
+  @Option(
+      names = "--prefix",
+      description =
+          "Prints every key that starts with KEY and its value, as `quorate kv scan` does.")
+  private boolean prefix;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
@@ -47,6 +55,12 @@ final class KvGet extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) {
+    if (prefix) {
+      if (raw) throw usage("--prefix cannot be combined with --raw");
+      var kv = read.applyTo(client.kv());
+      new ScanPrinter(output(), encoding, ScanOptions.prefix(encoding.key(key))).print(kv, null);
+      return ExitCode.OK;
+    }
     var result = read.applyTo(client.kv()).get(encoding.key(key));
     if (output().json()) {
       output().document(json(result));

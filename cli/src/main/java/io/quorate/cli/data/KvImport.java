@@ -2,12 +2,12 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -78,15 +78,15 @@ final class KvImport extends ClientCommand {
     } else {
       output()
           .line(
-              "imported %,d keys, %,d bytes, in %.1f s: %,.0f keys/s%s"
+              "imported %s, %s, in %.1f s: %,.0f keys/s%s"
                   .formatted(
-                      summary.keys(),
-                      summary.bytes(),
+                      Plural.of(summary.keys(), "key"),
+                      Plural.of(summary.bytes(), "byte"),
                       summary.seconds(),
                       summary.rate(),
                       summary.resumedFrom() == 0
                           ? ""
-                          : ", resumed after %,d keys".formatted(summary.resumedFrom())));
+                          : ", resumed after " + Plural.of(summary.resumedFrom(), "key")));
     }
     return ExitCode.OK;
   }
@@ -97,7 +97,6 @@ final class KvImport extends ClientCommand {
   }
 
   private ProgressLine progress() {
-    return new ProgressLine(
-        terminal(), count -> String.format(Locale.ROOT, "imported %,d keys", count));
+    return new ProgressLine(terminal(), count -> "imported " + Plural.of(count, "key"));
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
@@ -130,8 +131,8 @@ final class KvVerify extends ClientCommand {
     output()
         .line(
             ok
-                ? "%,d keys, byte for byte the same on %d nodes, in %.1f s"
-                    .formatted(keys, nodes.size(), seconds)
+                ? "%s, byte for byte the same on %s, in %.1f s"
+                    .formatted(Plural.of(keys, "key"), Plural.of(nodes.size(), "node"), seconds)
                 : "verification failed: some keys are missing or different");
   }
 }

@@ -11,6 +11,7 @@ import io.quorate.checker.history.Operation;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
+import io.quorate.cli.output.Plural;
 import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -163,15 +164,15 @@ final class HistoryCheck extends Subcommand {
             .toList();
     output()
         .line(
-            "%s: %,d operations (%s)"
+            "%s: %s (%s)"
                 .formatted(
                     verdict(violations, unknowns),
-                    history.operations().size(),
+                    Plural.of(history.operations().size(), "operation"),
                     checked.isEmpty() ? "no checker applies" : String.join(", ", checked)));
   }
 
   private static String verdict(List<Violation> violations, List<String> unknowns) {
-    if (!violations.isEmpty()) return "VIOLATED, %,d times".formatted(violations.size());
+    if (!violations.isEmpty()) return "VIOLATED, " + Plural.of(violations.size(), "time");
     return unknowns.isEmpty() ? "linearizable" : "UNKNOWN";
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -394,5 +395,32 @@ class DataCommandsTest {
     runOk("kv", "set", "a", "1");
     runOk("kv", "del", "a");
     assertEquals(ExitCode.FAILED, cluster.run("kv", "get", "a").code());
+  }
+
+  @Test
+  void acceptsTheVocabularyOfEtcdctl() {
+    for (var key : List.of("user:1", "user:2", "other")) runOk("kv", "put", key, "v");
+    runOk("kv", "del", "user:2");
+    assertEquals("user:1\tv\n", runOk("kv", "list", "user:").out());
+    assertEquals("user:1\tv\n", runOk("kv", "get", "user:", "--prefix").out());
+    assertEquals(ExitCode.USAGE, cluster.run("kv", "get", "user:", "--prefix", "--raw").code());
+    var urls = "http://" + cluster.address(0) + "/, http://" + cluster.address(1);
+    assertEquals("v\n", runOk("kv", "get", "other", "--endpoints", urls).out());
+  }
+
+  @Test
+  void operatorSelectsWhetherAllSearchTermsMustMatch() {
+    runOk("collection", "create", "c");
+    var matchAll = new CopyOnWriteArrayList<Boolean>();
+    cluster.failWith(
+        request -> {
+          if (!request.getRead().hasSearchDocuments()) return Optional.empty();
+          matchAll.add(request.getRead().getSearchDocuments().getMatchAllTerms());
+          return Optional.of(Error.newBuilder().setCode(ErrorCode.NOT_FOUND).build());
+        });
+    for (var option : List.of("--operator=and", "--operator=or", "--all-words")) {
+      var _ = cluster.run("doc", "search", "c", "--text", "a b", option);
+    }
+    assertEquals(List.of(true, false, true), matchAll);
   }
 }

@@ -1,0 +1,82 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.output.Output;
+import io.quorate.client.KeyValue;
+import io.quorate.client.Kv;
+import io.quorate.client.ResponseHeader;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.ScanPage;
+import io.quorate.json.Json;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one scan and prints its records as they arrive. */
+final class ScanPrinter {
+  private final Output output;
+  private final ByteEncodingOptions encoding;
+  private final ScanOptions options;
+  private long printed;
+
+  ScanPrinter(Output output, ByteEncodingOptions encoding, ScanOptions options) {
+    this.output = output;
+    this.encoding = encoding;
+    this.options = options;
+  }
+
+  /** Prints the records from the given page token on, or from the start if the token is null. */
+  void print(Kv kv, @Nullable String page) {
+    if (output.json()) output.text("{\"pairs\":[");
+    if (options.limit() == 0 && page == null) scanAll(kv);
+    else scanPages(kv, page);
+  }
+
+  private void scanAll(Kv kv) {
+    try (var cursor = kv.scan(options)) {
+      for (var pair : cursor) show(pair);
+      finish(Optional.empty(), cursor.header());
+    }
+  }
+
+  /**
+   * Fetches pages until the limit is reached or no keys remain. One page may not be enough, because
+   * pages are also limited in bytes.
+   */
+  private void scanPages(Kv kv, @Nullable String page) {
+    var limit = options.limit();
+    var response = page == null ? kv.scanPage(options) : kv.scanPage(options, page);
+    response.kvs().forEach(this::show);
+    while (response.next().isPresent() && (limit == 0 || printed < limit)) {
+      response = next(kv, response);
+      response.kvs().forEach(this::show);
+    }
+    finish(response.next(), response.header());
+  }
+
+  private ScanPage next(Kv kv, ScanPage previous) {
+    var limit = options.limit();
+    var rest = limit == 0 ? options : options.withLimit((int) (limit - printed));
+    return kv.scanPage(rest, previous.next().orElseThrow());
+  }
+
+  private void show(KeyValue pair) {
+    var keysOnly = options.keysOnly();
+    if (output.json())
+      output.text((printed == 0 ? "" : ",") + Json.text(encoding.record(pair, keysOnly)));
+    else output.line(keysOnly ? encoding.keyLine(pair.key()) : encoding.line(pair));
+    printed++;
+  }
+
+  private void finish(Optional<String> next, ResponseHeader header) {
+    if (output.json()) {
+      var end =
+          Json.text(
+              Json.fields()
+                  .add("count", printed)
+                  .add("next_page", next.orElse(null))
+                  .add("evidence", ResponseHeaderJson.of(header)));
+      output.line("]," + end.substring(1));
+    } else {
+      next.ifPresent(token -> output.note("more: --page " + token));
+    }
+  }
+}
