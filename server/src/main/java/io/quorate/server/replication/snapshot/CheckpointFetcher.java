@@ -97,13 +97,10 @@ public final class CheckpointFetcher implements AutoCloseable {
    */
   public record Requirement(Predicate<TermIndex> accepts, String description) {}
 
-  /** Creates a fetcher, and the {@code transfer} subdirectory if it does not exist. */
-  public CheckpointFetcher(Path groupDirectory, CheckpointSource source, TransferConfig config)
-      throws IOException {
-    this(groupDirectory, source, config, new LongAdder());
-  }
-
-  /** Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. */
+  /**
+   * Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. Creates the
+   * {@code transfer} subdirectory if it does not exist.
+   */
   public CheckpointFetcher(
       Path directory, CheckpointSource source, TransferConfig config, LongAdder downloadedBytes)
       throws IOException {

@@ -69,11 +69,6 @@ public final class WriteForwarder implements WriteApi {
   private final AtomicInteger writes = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
 
-  public WriteForwarder(
-      Consensus consensus, PeerTransport transport, LeaderChangeNotifier leaderChanges) {
-    this(consensus, transport, leaderChanges, () -> false, Optional::empty);
-  }
-
   /**
    * Creates a forwarder.
    *

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,7 +63,7 @@ class CheckpointInstallerTest {
     state = new StateDirectory(stateDir);
     createStore(state, "old", OLD).close();
     fetcher =
-        new CheckpointFetcher(temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT);
+        new CheckpointFetcher(temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
     staged =
         fetcher
             .fetch(List.of(sender.address()), SendingNode.GROUP, 400)

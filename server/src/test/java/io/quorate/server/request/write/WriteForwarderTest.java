@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -51,7 +52,7 @@ class WriteForwarderTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 5);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final WriteForwarder forwarder =
-      new WriteForwarder(group, transport, new LeaderChangeNotifier(group));
+      new WriteForwarder(group, transport, new LeaderChangeNotifier(group), () -> false, Optional::empty);
 
   private CompletableFuture<WriteReply> forward(long sequence) {
     return forward(
