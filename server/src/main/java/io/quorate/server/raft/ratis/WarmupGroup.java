@@ -66,13 +66,20 @@ public final class WarmupGroup implements AutoCloseable {
 
   private RaftSettings settings(PeerAddress peer) {
     int port = Integer.parseInt(peer.raft().substring(peer.raft().lastIndexOf(':') + 1));
+    Path raft = directory.resolve(peer.id()).resolve("raft");
+    return settings(raft, port, ELECTION_TIMEOUT, ELECTION_TIMEOUT.dividedBy(4));
+  }
+
+  /** Returns the settings of a loopback server with small buffers and log segments. */
+  static RaftSettings settings(
+      Path directory, int port, Duration electionTimeout, Duration heartbeatInterval) {
     return new RaftSettings(
-        directory.resolve(peer.id()).resolve("raft"),
+        directory,
         "127.0.0.1",
         port,
-        ELECTION_TIMEOUT,
-        ELECTION_TIMEOUT.multipliedBy(2),
-        ELECTION_TIMEOUT.dividedBy(4),
+        electionTimeout,
+        electionTimeout.multipliedBy(2),
+        heartbeatInterval,
         Duration.ofSeconds(10),
         Duration.ofSeconds(1),
         Duration.ofSeconds(30),

@@ -27,22 +27,7 @@ final class TestRatis {
 
   static RaftSettings settings(
       Path directory, int port, Duration electionTimeout, Duration heartbeatInterval) {
-    return new RaftSettings(
-        directory,
-        "127.0.0.1",
-        port,
-        electionTimeout,
-        electionTimeout.multipliedBy(2),
-        heartbeatInterval,
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(30),
-        1 << 20,
-        1 << 16,
-        2,
-        1 << 22,
-        1 << 19,
-        false);
+    return WarmupGroup.settings(directory, port, electionTimeout, heartbeatInterval);
   }
 
   /** Starts a server and opens the given group on it. */
