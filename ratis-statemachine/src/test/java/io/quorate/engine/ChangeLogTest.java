@@ -13,30 +13,13 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.proto.internal.v1.Change;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class ChangeLogTest {
-  @TempDir Path directory;
-  private Driver driver;
-
-  @BeforeEach
-  void open() {
-    driver = new Driver(directory);
-  }
-
-  @AfterEach
-  void close() {
-    driver.close();
-  }
-
+class ChangeLogTest extends EngineFixture {
   @Test
   void recordsChangesInOrderAndMarksTheLastOfEachOperation() {
     driver.entry(

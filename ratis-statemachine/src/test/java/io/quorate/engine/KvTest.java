@@ -14,31 +14,14 @@ import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.digest.DigestMark;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class KvTest {
+class KvTest extends EngineFixture {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
   private static final Command DELETE = new KvOperation.Delete(KEY);
-
-  @TempDir Path directory;
-  private Driver driver;
-
-  @BeforeEach
-  void open() {
-    driver = new Driver(directory);
-  }
-
-  @AfterEach
-  void close() {
-    driver.close();
-  }
 
   @Test
   void recreatedKeyRestartsAtVersionOneExceptWithinOneEntry() {

@@ -13,28 +13,16 @@ import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.lease.LeaseInfo;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class LeaseTest {
-  @TempDir Path directory;
-  private Driver driver;
-
-  @BeforeEach
-  void open() {
-    driver = new Driver(directory);
-  }
-
+class LeaseTest extends EngineFixture {
   @AfterEach
-  void close() {
+  void scrub() {
     try (View view = driver.engine.view()) {
       assertTrue(view.scrub().isClean());
     }
-    driver.close();
   }
 
   @Test

@@ -14,32 +14,20 @@ import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class SessionTest {
+class SessionTest extends EngineFixture {
   private static final long DAY_MS = 24L * 3600 * 1000;
   private static final Bytes KEY = Bytes.utf8("key");
   private static final KvOperation.Put PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
 
-  @TempDir Path directory;
-  private Driver driver;
-
-  @BeforeEach
-  void open() {
-    driver = new Driver(directory);
-  }
-
   @AfterEach
-  void close() {
+  void scrub() {
     try (View view = driver.engine.view()) {
       assertTrue(view.scrub().isClean());
     }
-    driver.close();
   }
 
   @Test

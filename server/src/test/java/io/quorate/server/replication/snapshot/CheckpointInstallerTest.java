@@ -63,7 +63,8 @@ class CheckpointInstallerTest {
     state = new StateDirectory(stateDir);
     createStore(state, "old", OLD).close();
     fetcher =
-        new CheckpointFetcher(temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
+        new CheckpointFetcher(
+            temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
     staged =
         fetcher
             .fetch(List.of(sender.address()), SendingNode.GROUP, 400)

@@ -68,7 +68,8 @@ class CheckpointTransferTest {
   }
 
   private CheckpointFetcher fetcher() throws IOException {
-    CheckpointFetcher fetcher = new CheckpointFetcher(temp.resolve("receiver"), source, CONFIG, new LongAdder());
+    CheckpointFetcher fetcher =
+        new CheckpointFetcher(temp.resolve("receiver"), source, CONFIG, new LongAdder());
     fetchers.add(fetcher);
     return fetcher;
   }
