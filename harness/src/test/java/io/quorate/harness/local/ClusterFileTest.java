@@ -16,20 +16,30 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFileTest {
   @TempDir private Path directory;
 
+  /** Pins the field names, which scripts and other builds read. */
   @Test
-  void writesTheDocumentedFields() throws Exception {
-    var file = ClusterFile.of(directory, 3, 0, 7400, Map.of());
-    file.with(file.nodes().get(1).running(4711, 99)).save();
-    var root = new ObjectMapper().readTree(Files.readString(directory.resolve("cluster.json")));
-    assertEquals("n2", root.requiredAt("/nodes/1/id").asText());
-    assertEquals(4711L, root.requiredAt("/nodes/1/pid").longValue());
-    assertEquals("127.0.0.1:7410", root.requiredAt("/nodes/1/grpc").asText());
-    assertEquals("127.0.0.1:7411", root.requiredAt("/nodes/1/raft").asText());
-    assertEquals("127.0.0.1:7412", root.requiredAt("/nodes/1/http").asText());
-    assertEquals(
-        directory.resolve("n2/data").toString(), root.requiredAt("/nodes/1/data_dir").asText());
-    assertEquals(
-        directory.resolve("n2/node.log").toString(), root.requiredAt("/nodes/1/log").asText());
+  void roundTripsEveryField() throws Exception {
+    var stored =
+        """
+        {
+          "nodes": [
+            {"id": "n1", "pid": 4711, "started_ms": 99, "learner": true, "witness": false,
+             "grpc": "127.0.0.1:7400", "raft": "127.0.0.1:7401", "http": "127.0.0.1:7402",
+             "data_dir": "DIR/n1/data", "log": "DIR/n1/node.log", "config": "DIR/n1/quorate.yaml"},
+            {"id": "n2", "pid": null, "started_ms": null, "learner": false, "witness": true,
+             "grpc": "127.0.0.1:7410", "raft": "127.0.0.1:7411", "http": "127.0.0.1:7412",
+             "data_dir": "DIR/n2/data", "log": "DIR/n2/node.log", "config": "DIR/n2/quorate.yaml"}
+          ],
+          "mode": "consensus", "base_port": 7400, "settings": {"preset": "wan"}
+        }
+        """
+            .replace("DIR", directory.toString());
+    var path = Files.writeString(directory.resolve("cluster.json"), stored);
+    var file = ClusterFile.load(directory).orElseThrow();
+    Files.delete(path);
+    file.save();
+    var json = new ObjectMapper();
+    assertEquals(json.readTree(stored), json.readTree(path.toFile()));
   }
 
   @Test

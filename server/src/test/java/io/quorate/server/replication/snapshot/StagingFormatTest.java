@@ -1,0 +1,34 @@
+package io.quorate.server.replication.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Pins the field names in the {@code manifest.json} of a partially downloaded checkpoint. */
+class StagingFormatTest {
+  @Test
+  void roundTripsEveryField(@TempDir Path root) throws IOException {
+    String stored =
+        """
+        {
+          "groupId": "group",
+          "manifest": {
+            "id": "checkpoint-1", "format": 4, "position": {"term": 7, "index": 30},
+            "files": [{"name": "CURRENT", "sizeBytes": 16, "crc32c": -6}]
+          }
+        }
+        """;
+    Path file = Files.writeString(root.resolve("manifest.json"), stored);
+    Files.createDirectory(root.resolve("files"));
+    StagingDirectory staging = StagingDirectory.find(root).orElseThrow();
+    Files.delete(file);
+    var _ = staging.without(_ -> false); // writes the file again
+    var json = new ObjectMapper();
+    assertEquals(json.readTree(stored), json.readTree(file.toFile()));
+  }
+}

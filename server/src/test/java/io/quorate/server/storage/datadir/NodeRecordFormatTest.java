@@ -1,0 +1,42 @@
+package io.quorate.server.storage.datadir;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Pins the field names in {@code node.json}, which are derived from record components. */
+class NodeRecordFormatTest {
+  @Test
+  void roundTripsEveryField() throws IOException {
+    String stored =
+        """
+        {
+          "format": 2, "node_id": "id-1", "cluster": "shop", "name": "n1",
+          "created": "2026-12-26T18:05:32Z", "previous": "id-0",
+          "formed": {
+            "group_id": "group", "epoch": 3,
+            "peers": [{"id": "id-1", "name": "n1", "grpc": "host:7400", "raft": "host:7401",
+                       "http": "host:7402", "voter": true}],
+            "lineage": {
+              "id": "epoch-3",
+              "ancestors": [{"id": "epoch-2", "epoch": 2, "last_term": 7, "last_index": 30,
+                             "forced": true, "restored": true}],
+              "founding": {"primary": "id-1", "members": ["id-1"], "rule": 1, "mode": "async",
+                           "sync_quorum": 1, "forced": true, "epoch": 3, "elected": true},
+              "before": [{"primary": "id-0", "members": ["id-0"], "rule": 1, "mode": "consensus",
+                          "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true}],
+              "restored": true, "mode_recorded": true
+            }
+          },
+          "former": {"group_id": "group", "epoch": 1, "peers": []},
+          "promised": {"epoch": 4, "id": "epoch-4"}
+        }
+        """;
+    byte[] written = NodeRecord.parse(stored.getBytes(UTF_8), "node.json").toJson();
+    var json = new ObjectMapper();
+    assertEquals(json.readTree(stored), json.readTree(written));
+  }
+}
