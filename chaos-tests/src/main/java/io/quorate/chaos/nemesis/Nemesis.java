@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param minDuration the minimum time for which the fault stays active
  * @param errors regular expressions for the errors that nodes are expected to log during the fault;
- *     {@code docs/errors.md} explains them
+ *     {@code docs/reference/errors.md} explains them
  */
 public record Nemesis(
     String name,

@@ -1,0 +1,56 @@
+package io.quorate.server.config;
+
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Provides the rows of docs/reference/configuration.md. This class is in the server's package
+ * because the catalog of settings is not public.
+ */
+public final class SettingTables {
+  private SettingTables() {}
+
+  /** Returns the key, default, allowed values and description of every setting. */
+  public static List<List<String>> settings() {
+    return SettingCatalog.ALL.stream().map(SettingTables::row).toList();
+  }
+
+  /** Returns the former and the current key of every renamed setting. */
+  public static List<List<String>> renamed() {
+    return RenamedSettings.CURRENT_NAMES.entrySet().stream()
+        .map(keys -> List.of("`" + keys.getKey() + "`", "`" + keys.getValue() + "`"))
+        .toList();
+  }
+
+  /** Returns the setting names that are accepted for compatibility with other products' guides. */
+  public static Collection<String> aliases() {
+    return GuideAliases.names();
+  }
+
+  private static <T> List<String> row(Setting<T> key) {
+    return List.of(
+        "`" + key.name() + "`",
+        formatDefault(key, key.defaultValue()),
+        key.type().expected().replaceFirst(" such as \\w+ \\(units .*", ""),
+        key.description());
+  }
+
+  private static <T> String formatDefault(Setting<T> key, DefaultValue<T> defaultValue) {
+    return switch (defaultValue) {
+      case DefaultValue.Required<T> _ -> "required";
+      case DefaultValue.Constant<T>(T value) -> print(key, value);
+      case DefaultValue.ByPreset<T>(T lan, T wan, T ci) ->
+          print(key, lan)
+              + (wan.equals(lan) ? "" : "; wan: " + print(key, wan))
+              + (ci.equals(lan) ? "" : "; ci: " + print(key, ci));
+      case DefaultValue.ByRole<T>(DefaultValue<T> without, DefaultValue<T> with) ->
+          formatDefault(key, without) + "; with a role: " + formatDefault(key, with);
+      case DefaultValue.Derived<T> derived -> "from " + derived.description();
+    };
+  }
+
+  private static <T> String print(Setting<T> key, T value) {
+    String text = key.type().print().apply(value);
+    return text.isEmpty() ? "empty" : "`" + text + "`";
+  }
+}
