@@ -85,11 +85,12 @@ class Needle {
 
       // Cluster Status
       var status = node1.clusterStatus();
-      System.out.printf("Leader: %s%n", status.leader());
+      System.out.printf("Leader: %s%n", status.leader().orElse("none"));
       System.out.printf("Term: %d%n", status.term());
       System.out.printf("Committed index: %d%n", status.commitIndex());
       for (var peer : status.nodes()) {
-        System.out.printf("  %s - %s (%d behind)%n", peer.id(), peer.state(), peer.lagEntries());
+        System.out.printf(
+            "  %s - %s (lag: %s)%n", peer.name(), peer.state(), peer.progress().lag());
       }
     }
   }

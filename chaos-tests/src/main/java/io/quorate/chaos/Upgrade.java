@@ -62,7 +62,7 @@ public final class Upgrade {
     }
     load.verify(cluster);
     var members =
-        cluster.client().admin().status().nodes().stream().map(NodeStatus::id).sorted().toList();
+        cluster.client().admin().status().nodes().stream().map(NodeStatus::name).sorted().toList();
     if (!members.equals(List.of("n1", "n2", "n3"))) {
       throw new AssertionError(
           "expected members n1, n2, n3 after the upgrade, but found " + members);

@@ -87,7 +87,7 @@ class BadStartIT {
                 Await.until(
                     "the log is purged",
                     Cluster.TIMEOUT,
-                    () -> cluster.status(node).logStartIndex() > 1,
+                    () -> cluster.status(node).raft().logStartIndex() > 1,
                     () -> load.ledger() + "; " + cluster.describe());
               }
               node.terminate();

@@ -10,6 +10,7 @@ import io.quorate.chaos.fault.Damage;
 import io.quorate.chaos.fault.Tampering;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.ScrubReport;
 import java.io.IOException;
@@ -124,7 +125,7 @@ class ConsistencyCheckIT {
     Await.until(
         node + " has persisted the write",
         Cluster.TIMEOUT,
-        () -> cluster.status(node).durableIndex() >= written,
+        () -> cluster.status(node).storage().durableIndex() >= written,
         cluster::describe);
     node.terminate();
   }
@@ -158,12 +159,12 @@ class ConsistencyCheckIT {
   }
 
   private static boolean isHalted(Cluster cluster, ClusterNode node) {
-    return cluster.status(node).state().equals("halted");
+    return cluster.status(node).state() == NodeStatus.State.HALTED;
   }
 
   private static void awaitHalted(Cluster cluster, ClusterNode node, String expectedReason) {
     Await.until(node + " halts", Cluster.TIMEOUT, () -> isHalted(cluster, node), cluster::describe);
-    var reason = cluster.status(node).reason();
+    var reason = cluster.status(node).reason().orElse("");
     Report.line("%s", reason);
     assertTrue(reason.contains(expectedReason), reason);
   }

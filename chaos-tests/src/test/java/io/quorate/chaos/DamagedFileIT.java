@@ -9,6 +9,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Damage;
 import io.quorate.chaos.load.Load;
+import io.quorate.client.NodeStatus;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -40,7 +41,7 @@ class DamagedFileIT {
     try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       load.awaitAcknowledged(WRITES);
       var node = cluster.followers().getFirst();
-      var oldId = cluster.status(node).nodeId();
+      var oldId = cluster.status(node).id();
       node.terminate();
       var file = Damage.flipBytes(node.data(), CLOSED_SEGMENT);
       node.start();
@@ -49,7 +50,7 @@ class DamagedFileIT {
 
       assertTrue(node.log().contains(file.getFileName() + " is damaged"));
       assertTrue(Files.exists(node.group().resolve("damaged-log").resolve(file.getFileName())));
-      assertEquals(oldId, cluster.status(node).nodeId());
+      assertEquals(oldId, cluster.status(node).id());
       load.stop();
       load.verify(cluster);
     }
@@ -67,12 +68,12 @@ class DamagedFileIT {
     try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
       load.awaitAcknowledged(WRITES);
       var node = cluster.followers().getFirst();
-      var oldId = cluster.status(node).nodeId();
+      var oldId = cluster.status(node).id();
       node.terminate();
       var file = Damage.flipBytes(node.data(), TABLE);
       node.start();
       awaitHalted(cluster, node);
-      assertNamesFileAndRemedy(cluster.status(node).reason(), file, "resync");
+      assertNamesFileAndRemedy(cluster.status(node).reason().orElse(""), file, "resync");
       assertNamesFileAndRemedy(readyz(node), file, "resync");
       assertThrows(StatusRuntimeException.class, () -> scan(node));
       load.awaitAcknowledged(100);
@@ -83,7 +84,7 @@ class DamagedFileIT {
       cluster.awaitAllServing();
       assertEquals(
           oldId,
-          cluster.status(node).nodeId(),
+          cluster.status(node).id(),
           "the node should keep its ID because its votes and log are intact");
       load.stop();
       load.verify(cluster);
@@ -104,7 +105,7 @@ class DamagedFileIT {
           } catch (StatusRuntimeException e) {
             // The node is still starting or has already detected the corruption.
           }
-          return cluster.status(node).state().equals("halted");
+          return cluster.status(node).state() == NodeStatus.State.HALTED;
         },
         cluster::describe);
   }

@@ -75,7 +75,7 @@ class DivergedHistoryIT {
     Await.until(
         "n1 follows n3",
         Cluster.TIMEOUT,
-        () -> status(former).leader().equals("n3"),
+        () -> status(former).raft().leader().orElse("").equals("n3"),
         cluster::describe);
     put(cluster.node(3), "n3");
   }

@@ -177,7 +177,7 @@ class DocumentsIT {
                 Await.until(
                     "the start of the log is purged",
                     Cluster.TIMEOUT,
-                    () -> cluster.status(cluster.leader()).logStartIndex() > 1,
+                    () -> cluster.status(cluster.leader()).raft().logStartIndex() > 1,
                     () -> load.ledger() + "; " + cluster.describe());
               }
               var wiped = cluster.followers().getFirst();

@@ -105,7 +105,7 @@ class DrillIT {
         Cluster.TIMEOUT,
         () ->
             client.admin().status().nodes().stream()
-                .allMatch(node -> node.voter() && node.state().equals("running")),
+                .allMatch(node -> node.voter() && node.state() == NodeStatus.State.RUNNING),
         () -> client.admin().status().toString());
   }
 
@@ -199,7 +199,7 @@ class DrillIT {
 
   private static void assertCleanedUp(String name) {
     var status = client.admin().status();
-    assertEquals(1, status.failureTolerance(), name);
+    assertEquals(1, status.health().failureTolerance(), name);
     assertTrue(status.nodes().stream().allMatch(NodeStatus::voter), status::toString);
     var leftovers = client.kv().scanPage(ScanOptions.prefix("quorate-drill/")).kvs();
     assertTrue(leftovers.isEmpty(), leftovers::toString);
@@ -251,7 +251,7 @@ class DrillIT {
   private static List<String> identities() {
     return new ArrayList<>(
         client.admin().status().nodes().stream()
-            .map(node -> node.id() + " " + node.nodeId())
+            .map(node -> node.name() + " " + node.id())
             .toList());
   }
 
@@ -292,7 +292,7 @@ class DrillIT {
         for (var port = BASE_PORT; port <= BASE_PORT + 20; port += 10) {
           var requestedAt = System.nanoTime();
           try {
-            var node = admin.localStatus("127.0.0.1:" + port).id();
+            var node = admin.localStatus("127.0.0.1:" + port).name();
             responses.add(new StatusResponse(node, requestedAt, System.nanoTime()));
           } catch (QuorateException e) {
             // The node is unreachable; try again in the next round.

@@ -37,7 +37,7 @@ class ElectionPriorityIT {
             Cluster.TIMEOUT,
             () -> successors(cluster).getFirst().equals(next.name()),
             () -> successors(cluster).toString());
-        var term = cluster.status(leader).term();
+        var term = cluster.status(leader).raft().term();
         leader.kill();
         var election =
             Await.value(

@@ -9,6 +9,7 @@ import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Election;
+import io.quorate.client.Election.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,7 +33,7 @@ class ExplainedElectionIT {
   private static final double REQUIRED_ACCURACY = 0.95;
   private static final int MEGABYTES = 256;
 
-  private static final Set<String> FINAL_CAUSES = Set.of("process_gone", "asked");
+  private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.ASKED);
 
   /** How long to wait for the former leader to rejoin and report its own measurements. */
   private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
@@ -51,13 +52,13 @@ class ExplainedElectionIT {
     TRANSFER;
 
     boolean isIdentifiedBy(Election election) {
-      var kind = election.kind();
+      var kind = election.kind().orElse(Kind.UNKNOWN);
       return switch (this) {
-        case KILL -> kind.equals("process_gone");
-        case PAUSE -> kind.equals("pause") || kind.equals("gc");
-        case LINK_CUT -> kind.equals("link_lost");
-        case DISK_STALL -> kind.equals("disk_stall");
-        case TRANSFER -> kind.equals("asked") && election.trigger().equals("transfer");
+        case KILL -> kind == Kind.PROCESS_GONE;
+        case PAUSE -> kind == Kind.PAUSE || kind == Kind.GC;
+        case LINK_CUT -> kind == Kind.LINK_LOST;
+        case DISK_STALL -> kind == Kind.DISK_STALL;
+        case TRANSFER -> kind == Kind.ASKED && election.trigger().equals("transfer");
       };
     }
   }
@@ -128,13 +129,13 @@ class ExplainedElectionIT {
         .formatted(
             injected,
             election.term(),
-            election.from(),
+            election.from().orElse("none"),
             election.to(),
             election.trigger(),
-            election.kind(),
-            election.votes(),
-            election.inheritedEntries(),
-            election.unknownEntries(),
+            election.kind().orElse(Kind.UNKNOWN),
+            election.votes().orElse(0),
+            election.inFlight().inherited().orElse(-1),
+            election.inFlight().unknownOutcome().orElse(-1),
             election.cause());
   }
 
@@ -144,7 +145,7 @@ class ExplainedElectionIT {
    */
   private long inject(Injected injected, Cluster cluster, Network network) throws Exception {
     var victim = cluster.leader();
-    var term = cluster.status(victim).term();
+    var term = cluster.status(victim).raft().term();
     switch (injected) {
       case KILL -> {
         victim.kill();
@@ -221,7 +222,8 @@ class ExplainedElectionIT {
           AMENDMENT_TIMEOUT,
           () -> {
             var election = recorded(cluster, afterTerm);
-            return election.reported() || FINAL_CAUSES.contains(election.kind());
+            return election.reported()
+                || FINAL_CAUSES.contains(election.kind().orElse(Kind.UNKNOWN));
           },
           cluster::describe);
     } catch (AssertionError e) {

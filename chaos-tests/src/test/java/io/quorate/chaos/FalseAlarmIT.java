@@ -8,7 +8,9 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.load.Load;
+import io.quorate.client.Election;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,14 +47,14 @@ class FalseAlarmIT {
   private static void blockOneFollower(Cluster cluster, Network network) {
     var leader = cluster.leader();
     var blocked = cluster.followers().getFirst();
-    var term = cluster.status(leader).term();
+    var term = cluster.status(leader).raft().term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       network.reject(blocked, leader, leader.port());
       Await.during(
           leader + " remains the leader in term " + term,
           FAULT_DURATION,
-          () -> cluster.status(leader).term() == term,
+          () -> cluster.status(leader).raft().term() == term,
           cluster::describe);
       assertEquals(leader, cluster.leader());
       load.awaitAcknowledged(50);
@@ -65,7 +67,7 @@ class FalseAlarmIT {
 
   private static void blockAllFollowers(Cluster cluster, Network network) {
     var leader = cluster.leader();
-    var term = cluster.status(leader).term();
+    var term = cluster.status(leader).raft().term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       // Leave the followers connected to each other. They must share their suspicions, or no
@@ -76,13 +78,13 @@ class FalseAlarmIT {
       Await.until(
           "the false alarm triggers an election",
           Cluster.TIMEOUT,
-          () -> cluster.status(cluster.leader()).term() > term,
+          () -> cluster.status(cluster.leader()).raft().term() > term,
           cluster::describe);
       var end = System.nanoTime() + FAULT_DURATION.toNanos();
       while (System.nanoTime() < end) {
         load.awaitAcknowledged(20);
       }
-      var terms = cluster.status(cluster.leader()).term() - term;
+      var terms = cluster.status(cluster.leader()).raft().term() - term;
       Report.line(
           "all followers' connections refused for %d s: %d new terms",
           FAULT_DURATION.toSeconds(), terms);
@@ -93,7 +95,7 @@ class FalseAlarmIT {
       load.verify(cluster);
       for (var election : cluster.client().admin().elections(MAX_TERMS + 1)) {
         assertFalse(
-            election.reported() && election.kind().equals("process_gone"),
+            election.reported() && election.kind().equals(Optional.of(Election.Kind.PROCESS_GONE)),
             () -> "a leader that sent a report is recorded as dead: " + election.cause());
       }
     } finally {

@@ -9,6 +9,7 @@ import io.quorate.chaos.fault.SmallDisk;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
 import io.quorate.client.DiskFullException;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -130,9 +131,9 @@ class FullDiskIT {
       Await.until(
           full + " reports a full disk",
           Cluster.TIMEOUT,
-          () -> cluster.status(full).state().equals("disk_full"),
+          () -> cluster.status(full).state() == NodeStatus.State.DISK_FULL,
           cluster::describe);
-      Report.line("%s: %s", full, cluster.status(full).reason());
+      Report.line("%s: %s", full, cluster.status(full).reason().orElse(""));
       disk.free();
       cluster.awaitAllServing();
       load.awaitAcknowledged(50);

@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Network;
 import io.quorate.chaos.fault.Privileges;
+import io.quorate.client.NodeStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.transport.rpc.StatusMapper;
@@ -55,7 +56,7 @@ class IsolatedLeaderIT {
     Await.until(
         old + " steps down",
         Cluster.TIMEOUT,
-        () -> !cluster.status(old).role().equals("leader"),
+        () -> cluster.status(old).role() != NodeStatus.Role.LEADER,
         cluster::describe);
     Await.until(
         "the majority elects a new leader",

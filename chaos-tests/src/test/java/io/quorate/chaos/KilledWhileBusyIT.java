@@ -103,7 +103,7 @@ class KilledWhileBusyIT {
         victim.start();
         cluster.awaitAllServing();
         assertTrue(
-            cluster.status(receiver).fullSyncs() > 0,
+            cluster.status(receiver).traffic().fullSyncs() > 0,
             "the receiver should have recovered through a full sync");
         load.awaitAcknowledged(20);
       }
@@ -151,7 +151,7 @@ class KilledWhileBusyIT {
     Await.until(
         node + " receives the state",
         Cluster.TIMEOUT,
-        () -> cluster.status(node).bytesReceived() > 0,
+        () -> cluster.status(node).traffic().checkpointBytesReceived() > 0,
         cluster::describe);
   }
 }

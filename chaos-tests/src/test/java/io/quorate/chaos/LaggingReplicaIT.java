@@ -10,6 +10,7 @@ import io.quorate.client.Consistency;
 import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.ReplicaState;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
@@ -51,37 +52,51 @@ class LaggingReplicaIT {
             .kv()
             .withReadPreference(ReadPreference.SECONDARY_PREFERRED)
             .withConsistency(Consistency.EVENTUAL);
-    awaitBoth(cluster, replica, "connected", hasState("connected", true), () -> {});
+    awaitBoth(cluster, replica, "connected", hasState(ReplicaState.CONNECTED, true), () -> {});
 
     network.limitInbound(replica, SLOW_KILOBITS);
     Runnable write = () -> cluster.client().kv().put("large", VALUE);
     awaitBoth(
-        cluster, replica, "lagging but still serving reads", hasState("lagging", true), write);
+        cluster,
+        replica,
+        "lagging but still serving reads",
+        hasState(ReplicaState.LAGGING, true),
+        write);
     var late =
         awaitBoth(
-            cluster, replica, "lagging too far to serve reads", hasState("lagging", false), write);
+            cluster,
+            replica,
+            "lagging too far to serve reads",
+            hasState(ReplicaState.LAGGING, false),
+            write);
     Report.line(
-        "removed from read rotation with a lag of %d ms, %d operations, %s bytes; estimated"
-            + " catch-up time %d ms",
-        late.lagMs(), late.lagOperations(), late.lagBytes(), late.catchUpMs());
+        "removed from read rotation with a lag of %s; estimated catch-up time %s",
+        late.progress().lag(), late.progress().catchUp().map(String::valueOf).orElse("unknown"));
     awaitReaders(reads, replica, false);
     network.removeInboundLimit(replica);
-    awaitBoth(cluster, replica, "connected again", hasState("connected", true), () -> {});
+    awaitBoth(
+        cluster, replica, "connected again", hasState(ReplicaState.CONNECTED, true), () -> {});
     awaitReaders(reads, replica, true);
 
     network.isolate(replica, cluster.nodes());
     var startNanos = System.nanoTime();
-    awaitBoth(cluster, replica, "disconnected", hasState("disconnected", false), () -> {});
+    awaitBoth(
+        cluster, replica, "disconnected", hasState(ReplicaState.DISCONNECTED, false), () -> {});
     Report.line("disconnected after %d ms", (System.nanoTime() - startNanos) / 1_000_000);
     awaitReaders(reads, replica, false);
     network.heal();
     awaitBoth(
-        cluster, replica, "connected after the partition", hasState("connected", true), () -> {});
+        cluster,
+        replica,
+        "connected after the partition",
+        hasState(ReplicaState.CONNECTED, true),
+        () -> {});
     awaitReaders(reads, replica, true);
   }
 
-  private static Predicate<NodeStatus> hasState(String state, boolean servesReads) {
-    return status -> status.replicaState().equals(state) && status.servesReads() == servesReads;
+  private static Predicate<NodeStatus> hasState(ReplicaState state, boolean servesReads) {
+    return status ->
+        status.progress().state() == state && status.progress().servesReads() == servesReads;
   }
 
   /**
@@ -115,7 +130,7 @@ class LaggingReplicaIT {
 
   private static NodeStatus statusFromLeader(Cluster cluster, ClusterNode replica) {
     return cluster.client().admin().status().nodes().stream()
-        .filter(node -> node.id().equals(replica.name()))
+        .filter(node -> node.name().equals(replica.name()))
         .findFirst()
         .orElseThrow();
   }

@@ -47,14 +47,15 @@ class LargeTransferIT {
       var status = cluster.status(added);
       Report.line(
           "%d MiB in %d transfers to a new node with a heap of %s: %d ms, peak memory %s",
-          status.bytesReceived() >> 20,
-          status.fullSyncs(),
+          status.traffic().checkpointBytesReceived() >> 20,
+          status.traffic().fullSyncs(),
           HEAP,
           (System.nanoTime() - start) / 1_000_000,
           peakMemory(added));
-      assertTrue(status.fullSyncs() > 0, () -> "no full sync happened: " + status);
+      assertTrue(status.traffic().fullSyncs() > 0, () -> "no full sync happened: " + status);
       assertTrue(
-          status.bytesReceived() > STATE_BYTES * 9 / 10, () -> "too few bytes received: " + status);
+          status.traffic().checkpointBytesReceived() > STATE_BYTES * 9 / 10,
+          () -> "too few bytes received: " + status);
       load.verify(cluster);
     }
   }

@@ -50,7 +50,7 @@ class LeaderKilledIT {
 
   private Duration killOnce(Cluster cluster, int number) {
     var victim = cluster.leader();
-    var term = cluster.status(victim).term();
+    var term = cluster.status(victim).raft().term();
     var start = System.nanoTime();
     victim.kill();
     var gap = FirstWrite.after(start, cluster.client(), GENEROUS_MAX_GAP);
@@ -62,9 +62,9 @@ class LeaderKilledIT {
         victim,
         election.to(),
         election.trigger(),
-        election.detectedMs(),
-        election.electedMs(),
-        election.unavailableMs(),
+        election.timing().detected().map(Duration::toMillis).orElse(-1L),
+        election.timing().elected().map(Duration::toMillis).orElse(-1L),
+        election.timing().unavailable().map(Duration::toMillis).orElse(-1L),
         gap.toMillis());
     victim.start();
     cluster.awaitAllServing();

@@ -40,7 +40,7 @@ class LogRecoveryIT {
               var leader = cluster.leader();
               var damaged = cluster.followers().getFirst();
               var lagging = cluster.followers().getLast();
-              var id = cluster.status(damaged).nodeId();
+              var id = cluster.status(damaged).id();
               lagging.kill();
               write(cluster, "majority");
               leader.kill();
@@ -60,7 +60,7 @@ class LogRecoveryIT {
               leader.start();
               cluster.awaitAllServing();
               assertAllKeys(cluster);
-              assertEquals(id, cluster.status(damaged).nodeId());
+              assertEquals(id, cluster.status(damaged).id());
             });
   }
 

@@ -32,12 +32,14 @@ class LogRetentionIT {
     Await.until(
         "every node purges fully replicated entries",
         Cluster.TIMEOUT,
-        () -> cluster.nodes().stream().allMatch(each -> cluster.status(each).logStartIndex() > 1),
+        () ->
+            cluster.nodes().stream()
+                .allMatch(each -> cluster.status(each).raft().logStartIndex() > 1),
         cluster::describe);
 
     var offline = cluster.followers().getFirst();
     offline.kill();
-    long needed = cluster.status(cluster.leader()).appliedIndex();
+    long needed = cluster.status(cluster.leader()).raft().appliedIndex();
     write(cluster, SPARED_BYTES * 3 / 2);
     // Every running node must retain the missing entries, since any of them may be the leader when
     // the member returns.
@@ -47,14 +49,15 @@ class LogRetentionIT {
         .forEach(
             node -> {
               assertTrue(
-                  node.logBytes() > SPARED_BYTES * 5L / 4,
+                  node.raft().logBytes() > SPARED_BYTES * 5L / 4,
                   () -> "too little log retained: " + node);
               assertTrue(
-                  node.logStartIndex() <= needed, () -> "needed entries were purged: " + node);
+                  node.raft().logStartIndex() <= needed,
+                  () -> "needed entries were purged: " + node);
             });
     offline.start();
     cluster.awaitEqualDigests();
-    assertEquals(0, cluster.status(offline).fullSyncs());
+    assertEquals(0, cluster.status(offline).traffic().fullSyncs());
   }
 
   private static void write(Cluster cluster, int bytes) {

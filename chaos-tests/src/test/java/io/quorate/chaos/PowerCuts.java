@@ -145,6 +145,6 @@ final class PowerCuts {
   }
 
   private static List<String> identities(Cluster cluster) {
-    return cluster.nodes().stream().map(node -> cluster.status(node).nodeId()).toList();
+    return cluster.nodes().stream().map(node -> cluster.status(node).id()).toList();
   }
 }

@@ -30,13 +30,13 @@ class ReturningNodeIT {
   @Test
   void wipedNodeRejoinsAsANewVoterAutomatically() {
     var node = cluster.followers().getFirst();
-    var oldId = cluster.status(node).nodeId();
+    var oldId = cluster.status(node).id();
     cluster.client().kv().put("before/wipe", "kept");
     node.kill();
     node.wipe();
     node.start();
     cluster.awaitAllServing();
-    assertNotEquals(oldId, cluster.status(node).nodeId(), "a wiped node must not keep its id");
+    assertNotEquals(oldId, cluster.status(node).id(), "a wiped node must not keep its id");
     cluster.awaitEqualDigests();
   }
 
@@ -49,9 +49,10 @@ class ReturningNodeIT {
     }
     node.start();
     cluster.awaitEqualDigests();
-    assertEquals(0, cluster.status(node).fullSyncs());
+    assertEquals(0, cluster.status(node).traffic().fullSyncs());
     assertTrue(
-        cluster.status(node).logBytesReceived() > 0, "the node should have received log entries");
+        cluster.status(node).traffic().logBytesReceived() > 0,
+        "the node should have received log entries");
   }
 
   @Test
@@ -59,17 +60,17 @@ class ReturningNodeIT {
     var node = cluster.followers().getLast();
     var before = cluster.status(node);
     node.kill();
-    writeUntilPurged(before.appliedIndex());
+    writeUntilPurged(before.raft().appliedIndex());
     node.start();
     cluster.awaitEqualDigests();
     var after = cluster.status(node);
     assertEquals(
-        before.nodeId(),
-        after.nodeId(),
+        before.id(),
+        after.id(),
         "the node should keep its ID because its votes and log are intact");
-    assertTrue(after.fullSyncs() > 0, () -> "no full sync: " + after);
-    assertTrue(after.bytesReceived() > 0, () -> "no bytes received: " + after);
-    Report.line("full sync of %d bytes", after.bytesReceived());
+    assertTrue(after.traffic().fullSyncs() > 0, () -> "no full sync: " + after);
+    assertTrue(after.traffic().checkpointBytesReceived() > 0, () -> "no bytes received: " + after);
+    Report.line("full sync of %d bytes", after.traffic().checkpointBytesReceived());
   }
 
   private void writeUntilPurged(long index) {
@@ -78,7 +79,8 @@ class ReturningNodeIT {
       Await.until(
           "the log before " + index + " is purged on all running nodes",
           Cluster.TIMEOUT,
-          () -> up.stream().allMatch(each -> cluster.status(each).logStartIndex() > index + 1),
+          () ->
+              up.stream().allMatch(each -> cluster.status(each).raft().logStartIndex() > index + 1),
           () -> load.ledger() + "; " + cluster.describe());
     }
   }

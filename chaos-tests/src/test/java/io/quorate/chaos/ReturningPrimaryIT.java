@@ -49,14 +49,14 @@ class ReturningPrimaryIT {
             cluster -> {
               try (var load = Load.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
-                var before = cluster.status(cluster.leader()).nodeId();
+                var before = cluster.status(cluster.leader()).id();
                 var wiped = killPrimary(cluster);
                 promote(cluster);
                 load.awaitAcknowledged(50);
                 wiped.wipe();
                 wiped.start();
                 cluster.awaitAllServing();
-                assertNotEquals(before, cluster.status(wiped).nodeId());
+                assertNotEquals(before, cluster.status(wiped).id());
 
                 var late = killPrimary(cluster);
                 promote(cluster);
@@ -155,7 +155,7 @@ class ReturningPrimaryIT {
           "the former primary follows the new one",
           Cluster.TIMEOUT,
           () ->
-              cluster.status(former).leader().equals(cluster.leader().name())
+              cluster.status(former).raft().leader().orElse("").equals(cluster.leader().name())
                   && cluster.leader() != former,
           cluster::describe);
       cluster.awaitAllServing();
@@ -198,7 +198,8 @@ class ReturningPrimaryIT {
                     "the replicas have persisted the write quorum",
                     Duration.ofSeconds(10), // shorter than the periodic flush interval
                     () ->
-                        replicas.stream().allMatch(node -> cluster.status(node).durableIndex() > 0),
+                        replicas.stream()
+                            .allMatch(node -> cluster.status(node).storage().durableIndex() > 0),
                     cluster::describe);
                 load.awaitAcknowledged(300);
                 disks.reversed().forEach(LoopDisk::cutPower); // replicas first
@@ -395,7 +396,7 @@ class ReturningPrimaryIT {
     Await.until(
         "the former primary follows the new one",
         Cluster.TIMEOUT,
-        () -> cluster.status(former).leader().equals(primary.name()),
+        () -> cluster.status(former).raft().leader().orElse("").equals(primary.name()),
         cluster::describe);
     cluster.awaitAllServing();
     cluster.awaitEqualDigests();

@@ -10,6 +10,7 @@ import io.quorate.chaos.fault.LoopDisk;
 import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.load.FirstWrite;
 import io.quorate.chaos.load.Load;
+import io.quorate.client.NodeStatus;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -89,8 +90,8 @@ class StalledDiskIT {
         assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
         var leader = cluster.leader();
         assertNotEquals(stalled, leader);
-        awaitState(cluster, stalled, "disk_stalled");
-        Report.line("%s: %s", stalled, cluster.status(stalled).reason());
+        awaitState(cluster, stalled, NodeStatus.State.DISK_STALLED);
+        Report.line("%s: %s", stalled, cluster.status(stalled).reason().orElse(""));
         load.awaitAcknowledged(100);
       } finally {
         heal.accept(disk(stalled)); // otherwise the process cannot be killed
@@ -108,26 +109,26 @@ class StalledDiskIT {
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       var leader = cluster.leader();
-      var term = cluster.status(leader).term();
+      var term = cluster.status(leader).raft().term();
       var stalled = cluster.followers().getFirst();
       disk(stalled).freeze();
-      awaitState(cluster, stalled, "disk_stalled");
+      awaitState(cluster, stalled, NodeStatus.State.DISK_STALLED);
       load.awaitAcknowledged(200);
       disk(stalled).thaw();
       cluster.awaitAllServing();
       load.awaitAcknowledged(50);
       assertEquals(leader, cluster.leader(), "the leader should not change");
-      assertEquals(term, cluster.status(leader).term(), "the term should not change");
+      assertEquals(term, cluster.status(leader).raft().term(), "the term should not change");
       load.stop();
       load.verify(cluster);
     }
   }
 
-  private static void awaitState(Cluster cluster, ClusterNode node, String state) {
+  private static void awaitState(Cluster cluster, ClusterNode node, NodeStatus.State state) {
     Await.until(
         node + " reports the state " + state,
         Cluster.TIMEOUT,
-        () -> cluster.status(node).state().equals(state),
+        () -> cluster.status(node).state() == state,
         cluster::describe);
   }
 }

@@ -45,7 +45,7 @@ class TentativePutsIT {
             cluster -> {
               try (var one = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
                   var two = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
-                var warnings = one.admin().status().warnings().toString();
+                var warnings = one.admin().status().health().warnings().toString();
                 assertTrue(warnings.contains("a failover can lose"), warnings);
                 assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());
                 assertNoLossIsReportedAfterALosslessFailover(cluster, one.kv());

@@ -12,6 +12,7 @@ import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -90,16 +91,36 @@ class WallClockJumpIT {
 
   private void assertNothingExpires(Cluster cluster, LeaseAndSession state, String when) {
     var start = System.nanoTime();
-    var initialTime = cluster.status(cluster.leader()).timeMs();
+    var initialTime =
+        cluster
+            .status(cluster.leader())
+            .storage()
+            .clusterTime()
+            .orElse(Instant.EPOCH)
+            .toEpochMilli();
     Await.until(
         "cluster time advances after " + when,
         Cluster.TIMEOUT,
         () -> {
           cluster.client().kv().put("noise", "x");
-          return cluster.status(cluster.leader()).timeMs() - initialTime >= OBSERVATION_MS;
+          return cluster
+                      .status(cluster.leader())
+                      .storage()
+                      .clusterTime()
+                      .orElse(Instant.EPOCH)
+                      .toEpochMilli()
+                  - initialTime
+              >= OBSERVATION_MS;
         },
         cluster::describe);
-    var passed = cluster.status(cluster.leader()).timeMs() - initialTime;
+    var passed =
+        cluster
+                .status(cluster.leader())
+                .storage()
+                .clusterTime()
+                .orElse(Instant.EPOCH)
+                .toEpochMilli()
+            - initialTime;
     var real = (System.nanoTime() - start) / 1_000_000;
     Report.line("%s: cluster time advanced %d ms in %d ms", when, passed, real);
     assertTrue(passed < real * 1.2 + 1_000, "cluster time jumped by " + passed + " ms");

@@ -28,7 +28,7 @@ class WipedVoterIT {
     var leader = cluster.leader();
     var wiped = cluster.followers().getFirst();
     var lagging = cluster.followers().getLast();
-    var oldId = cluster.status(wiped).nodeId();
+    var oldId = cluster.status(wiped).id();
 
     lagging.pause();
     cluster.client().kv().put("precious", "acknowledged");
@@ -49,7 +49,7 @@ class WipedVoterIT {
     leader.start();
     cluster.awaitWritable(Cluster.TIMEOUT);
     cluster.awaitAllServing();
-    assertNotEquals(oldId, cluster.status(wiped).nodeId());
+    assertNotEquals(oldId, cluster.status(wiped).id());
     var kv = cluster.client().kv();
     assertEquals("acknowledged", kv.get("precious").valueString().orElse("lost"));
     assertEquals(

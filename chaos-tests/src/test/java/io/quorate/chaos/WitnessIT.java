@@ -8,6 +8,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.Load;
 import io.quorate.client.Bytes;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
@@ -48,11 +49,12 @@ class WitnessIT {
               Await.until(
                   "the witness becomes a voter",
                   Cluster.TIMEOUT,
-                  () -> cluster.status(witness).role().equals("witness"),
+                  () -> cluster.status(witness).role() == NodeStatus.Role.WITNESS,
                   cluster::describe);
               assertEquals("", warnings(cluster));
               assertTrue(
-                  cluster.status(witness).bytesReceived() < MAX_WITNESS_BYTES, cluster::describe);
+                  cluster.status(witness).traffic().checkpointBytesReceived() < MAX_WITNESS_BYTES,
+                  cluster::describe);
               assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
 
               try (var load = Load.start(cluster.client(), 2)) {
@@ -123,7 +125,7 @@ class WitnessIT {
   }
 
   private static String warnings(Cluster cluster) {
-    return String.join("\n", cluster.client().admin().status().warnings());
+    return String.join("\n", cluster.client().admin().status().health().warnings());
   }
 
   private static void writeBeyondLogRetention(Cluster cluster) {

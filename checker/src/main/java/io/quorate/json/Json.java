@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +32,15 @@ public final class Json {
   public static final class Fields {
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
 
+    /** Adds a field. An optional value is unwrapped, and is null if it is empty. */
     public Fields add(String name, @Nullable Object value) {
-      fields.put(name, value instanceof Fields nested ? nested.asMap() : value);
+      switch (value) {
+        case Optional<?> optional -> add(name, optional.orElse(null));
+        case OptionalLong number ->
+            fields.put(name, number.isPresent() ? number.getAsLong() : null);
+        case Fields nested -> fields.put(name, nested.asMap());
+        case null, default -> fields.put(name, value);
+      }
       return this;
     }
 

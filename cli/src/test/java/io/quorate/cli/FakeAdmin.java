@@ -36,6 +36,7 @@ import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.cluster.status.DerivedStatus;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -58,6 +59,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private String down = "";
   private String flapping = "";
   private String lagging = "";
+  private String region = "";
   private boolean unknownRisk;
   private boolean appointedPrimary;
   private int statusRequests;
@@ -126,6 +128,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     appointedPrimary = true;
   }
 
+  /** Sets the region of n3. The other nodes have none. */
+  public synchronized void setRegion(String name) {
+    region = name;
+  }
+
   /** Simulates an unreachable follower. */
   public synchronized void disconnect(String node) {
     down = node;
@@ -190,9 +197,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setReplicaState(name.equals(leader) ? "" : replicaState(name, unreachable))
               .setLagEntries(i)
               .setLagMs(i == 0 ? 0 : 12)
+              .setRegion(i == 2 ? region : "")
+              .setDataBytes(3 << 19)
               .setVersion("0.1.0"));
     }
-    respond(reply, status.build());
+    respond(reply, DerivedStatus.addTo(status).build());
   }
 
   private String replicaState(String node, String unreachable) {

@@ -46,7 +46,7 @@ public interface Admin {
    * all reach. An unresponsive endpoint delays the call by up to about two seconds.
    *
    * @return the view of the most recent leader, or of the best-informed node if there is no leader,
-   *     with a {@linkplain ClusterStatus#warnings warning} for each disagreement
+   *     with a {@linkplain ClusterStatus.Health#warnings warning} for each disagreement
    * @throws QuorateException if no node responds within the timeout
    */
   ClusterStatus statusFromAllEndpoints();

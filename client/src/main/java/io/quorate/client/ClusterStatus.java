@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -9,42 +10,126 @@ import java.util.Optional;
  *
  * @param cluster the configured name of the cluster
  * @param groupId the ID of the replication group
- * @param mode {@code "consensus"} or {@code "primary-replica"}
- * @param epoch the current epoch; a promotion, a recovery or a restore starts a new one
+ * @param mode how the leader is selected
+ * @param epoch the current epoch; a promotion, a mode change, a recovery or a restore starts a new
+ *     one
  * @param term the current Raft term
  * @param leader the name of the leader; empty if none is known
  * @param commitIndex the index of the last committed log entry
- * @param failureTolerance the number of additional voters that may fail without a loss of quorum
- * @param writable whether the cluster accepts writes
- * @param reason the reason why the cluster does not accept writes; empty if it does
+ * @param health the cluster's availability and its current problems
  * @param successors the nodes that would become the leader next; they are listed best first,
  *     assuming that their logs stay as up to date as they are now. The list is empty if no node can
  *     become the leader automatically.
- * @param warnings descriptions of degraded conditions
- * @param replication the primary-replica mode, with or without automatic failover; empty in
- *     consensus mode
- * @param atRisk the acknowledged writes that are not replicated yet; empty if there are none or no
- *     leader is known
+ * @param writeQuorum the write quorum of async, semi-sync or sync replication; empty if the cluster
+ *     uses plain consensus
+ * @param replication the state of replication from the leader to the other nodes
  * @param backup the state of scheduled backups; empty if no reachable node has a backup schedule
  * @param nodes the status of each member
  */
 public record ClusterStatus(
     String cluster,
     String groupId,
-    String mode,
+    Mode mode,
     long epoch,
     long term,
-    String leader,
+    Optional<String> leader,
     long commitIndex,
-    int failureTolerance,
-    boolean writable,
-    String reason,
+    Health health,
     List<String> successors,
-    List<String> warnings,
-    Optional<Replication> replication,
-    Optional<AtRisk> atRisk,
+    Optional<WriteQuorum> writeQuorum,
+    ReplicationStatus replication,
     Optional<Backup> backup,
     List<NodeStatus> nodes) {
+  /**
+   * Creates an instance, copying the lists.
+   *
+   * @param cluster the configured name of the cluster
+   * @param groupId the ID of the replication group
+   * @param mode how the leader is selected
+   * @param epoch the current epoch
+   * @param term the current Raft term
+   * @param leader the name of the leader
+   * @param commitIndex the index of the last committed log entry
+   * @param health the cluster's availability and its current problems
+   * @param successors the nodes that would become the leader next
+   * @param writeQuorum the write quorum of async, semi-sync or sync replication
+   * @param replication the state of replication from the leader to the other nodes
+   * @param backup the state of scheduled backups
+   * @param nodes the status of each member
+   */
+  public ClusterStatus {
+    successors = List.copyOf(successors);
+    nodes = List.copyOf(nodes);
+  }
+
+  /**
+   * {@return whether the cluster accepts writes} This is a shortcut for {@link Health#writable}.
+   */
+  public boolean writable() {
+    return health.writable();
+  }
+
+  /**
+   * Returns whether a node is the leader.
+   *
+   * @param name the name of the node
+   * @return true if {@link #leader} is that name
+   */
+  public boolean isLeader(String name) {
+    return leader.filter(name::equals).isPresent();
+  }
+
+  /** The way in which the leader is selected. */
+  public enum Mode {
+    /** The members elect the leader. This includes a primary with automatic failover. */
+    CONSENSUS,
+    /** The primary is appointed, and changes only through a promotion. */
+    PRIMARY_REPLICA,
+    /** The server reported a value that this client does not recognize. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /**
+   * Describes the cluster's availability and its current problems. Immutable.
+   *
+   * @param writable whether the cluster accepts writes
+   * @param healthy whether the cluster accepts writes and every member is {@link
+   *     NodeStatus.State#RUNNING}
+   * @param reason the reason why the cluster does not accept writes; empty if it does
+   * @param failureTolerance the number of additional voters that may fail without a loss of quorum
+   * @param atRisk the acknowledged writes that are not replicated yet; empty if there are none or
+   *     no leader is known
+   * @param warnings descriptions of degraded conditions
+   */
+  public record Health(
+      boolean writable,
+      boolean healthy,
+      Optional<String> reason,
+      int failureTolerance,
+      Optional<AtRisk> atRisk,
+      List<String> warnings) {
+    /**
+     * Creates an instance, copying the lists.
+     *
+     * @param writable whether the cluster accepts writes
+     * @param healthy whether the cluster accepts writes and every member is {@link
+     *     NodeStatus.State#RUNNING}
+     * @param reason the reason why the cluster does not accept writes
+     * @param failureTolerance the number of additional voters that may fail without a loss of
+     *     quorum
+     * @param atRisk the acknowledged writes that are not replicated yet
+     * @param warnings descriptions of degraded conditions
+     */
+    public Health {
+      warnings = List.copyOf(warnings);
+    }
+  }
 
   /**
    * Measures the acknowledged writes that no reachable member other than the leader has on disk.
@@ -52,33 +137,38 @@ public record ClusterStatus(
    *
    * @param operations an upper bound on the number of such operations
    * @param bytes the size of their log entries, in bytes
-   * @param ageMs the time since the oldest of them was acknowledged, in milliseconds; -1 if it is
-   *     older than the leader can tell
+   * @param age the time since the oldest of them was acknowledged; empty if it is older than the
+   *     leader can tell
    */
-  public record AtRisk(long operations, long bytes, long ageMs) {}
+  public record AtRisk(long operations, long bytes, Optional<Duration> age) {}
 
   /**
-   * Describes the write quorum in primary-replica mode: how many members must have a write on disk
-   * before it becomes visible and is acknowledged. Immutable.
+   * Describes how many members must have a write on disk before it becomes visible and is
+   * acknowledged. Immutable.
    *
-   * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
+   * @param mode the replication mode
    * @param syncQuorum the number of replicas that a write waits for in sync mode
    * @param members the write quorum in effect, including the primary
-   * @param wanted the write quorum that the mode requires; it exceeds the quorum in effect until
-   *     enough replicas have caught up
+   * @param desiredMembers the write quorum that the mode requires; it exceeds the quorum in effect
+   *     until enough replicas have caught up
    * @param primary the name of the primary, even while it is unreachable; empty with automatic
    *     failover
    * @param autoFailover whether the members elect the primary
    */
-  public record Replication(
-      String mode, int syncQuorum, int members, int wanted, String primary, boolean autoFailover) {}
+  public record WriteQuorum(
+      ReplicationMode mode,
+      int syncQuorum,
+      int members,
+      int desiredMembers,
+      Optional<String> primary,
+      boolean autoFailover) {}
 
   /**
-   * Describes the state of scheduled backups. Current errors appear in {@link
-   * ClusterStatus#warnings}. Immutable.
+   * Describes the state of scheduled backups. Current errors appear in {@link Health#warnings}.
+   * Immutable.
    *
-   * @param repository the value of {@code backup.repository}
-   * @param interval the value of {@code backup.interval}
+   * @param repository the location of the backup repository
+   * @param interval the interval between backups
    * @param latestId the ID of the latest restorable backup on the cluster's timeline; empty if none
    *     is known
    * @param age the age of the latest backup; empty if none is known
@@ -87,33 +177,7 @@ public record ClusterStatus(
   public record Backup(
       String repository,
       Duration interval,
-      String latestId,
+      Optional<String> latestId,
       Optional<Duration> age,
       long failures) {}
-
-  /**
-   * Creates a status, copying the lists.
-   *
-   * @param cluster the configured name of the cluster
-   * @param groupId the ID of the replication group
-   * @param mode {@code "consensus"} or {@code "primary-replica"}
-   * @param epoch the current epoch
-   * @param term the current Raft term
-   * @param leader the name of the leader
-   * @param commitIndex the index of the last committed log entry
-   * @param failureTolerance the number of additional voters that may fail without a loss of quorum
-   * @param writable whether the cluster accepts writes
-   * @param reason the reason why the cluster does not accept writes
-   * @param successors the nodes that would become the leader next
-   * @param warnings descriptions of degraded conditions
-   * @param replication the primary-replica mode, with or without automatic failover
-   * @param atRisk the acknowledged writes that are not replicated yet
-   * @param backup the state of scheduled backups
-   * @param nodes the status of each member
-   */
-  public ClusterStatus {
-    successors = List.copyOf(successors);
-    warnings = List.copyOf(warnings);
-    nodes = List.copyOf(nodes);
-  }
 }

@@ -1,46 +1,88 @@
 package io.quorate.client;
 
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
- * Describes one leader change, with its cause and its impact. A duration or count of -1 means that
- * it was not measured. Immutable.
+ * Describes one leader change, with its cause and its impact. Immutable.
  *
  * @param time the time of the change, by the new leader's wall clock
  * @param term the Raft term of the new leader
  * @param from the name of the previous leader; empty if there was none
  * @param to the name of the new leader
- * @param trigger the event that started the election, such as {@code "timeout"}, {@code
- *     "process_gone"} or {@code "transfer"}
+ * @param trigger the event that started the election, such as {@code "timeout"}, {@code "transfer"}
+ *     or {@code "promotion"}; the set of triggers is open, because the caller of a leadership
+ *     transfer can name its own
  * @param cause a human-readable description of the cause
- * @param detectedMs the time from the last contact with the old leader to the start of the
- *     election, in milliseconds
- * @param electedMs the time from the last contact with the old leader until the new leader was
- *     elected, in milliseconds
- * @param unavailableMs the time during which no write could be acknowledged, in milliseconds
- * @param kind the measured cause: {@code "process_gone"}, {@code "link_lost"}, {@code "pause"},
- *     {@code "gc"}, {@code "disk_stall"}, {@code "asked"}, {@code "founded"}, {@code "restarted"}
- *     or {@code "unknown"}; empty if an older version recorded the change
- * @param votes the number of voters known to have voted for the new leader, including itself; 0 if
- *     unknown
- * @param inheritedEntries the number of log entries that the new leader did not know to be
- *     committed when it was elected, and then committed
- * @param unknownEntries the number of log entries for which the old leader reported an unknown
- *     outcome to its callers
- * @param reported whether the old leader has reported its own measurements
+ * @param kind the measured cause; empty if an older version recorded the change
+ * @param reported whether the previous leader has reported its own measurements
+ * @param votes the number of voters known to have voted for the new leader, including itself; empty
+ *     if unknown
+ * @param timing the duration of each phase
+ * @param inFlight the log entries that were in flight
  */
 public record Election(
     Instant time,
     long term,
-    String from,
+    Optional<String> from,
     String to,
     String trigger,
     String cause,
-    long detectedMs,
-    long electedMs,
-    long unavailableMs,
-    String kind,
-    int votes,
-    long inheritedEntries,
-    long unknownEntries,
-    boolean reported) {}
+    Optional<Kind> kind,
+    boolean reported,
+    OptionalInt votes,
+    Timing timing,
+    InFlight inFlight) {
+  /** The measured cause of a leader change. */
+  public enum Kind {
+    /** The previous leader's process exited. */
+    PROCESS_GONE,
+    /** The other members could not reach the previous leader over the network. */
+    LINK_LOST,
+    /** The previous leader's process was suspended. */
+    PAUSE,
+    /** The previous leader was paused by garbage collection. */
+    GC,
+    /** The previous leader's disk stalled. */
+    DISK_STALL,
+    /** An operator or a node requested the change. */
+    ASKED,
+    /** The cluster was bootstrapped and elected its first leader. */
+    FOUNDED,
+    /** The previous leader or the whole cluster was restarted. */
+    RESTARTED,
+    /** The cause could not be determined, or this client does not recognize it. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Measures a leader change. A duration is empty if it was not measured. Immutable.
+   *
+   * @param detected the time from the last contact with the previous leader to the start of the
+   *     election
+   * @param elected the time from the start of the election until the new leader was elected
+   * @param unavailable the time during which no write could be acknowledged
+   */
+  public record Timing(
+      Optional<Duration> detected, Optional<Duration> elected, Optional<Duration> unavailable) {}
+
+  /**
+   * Counts the log entries that were in flight during a leader change. Immutable.
+   *
+   * @param inherited the number of entries that the new leader did not know to be committed when it
+   *     was elected, and then committed; empty if they were not counted
+   * @param unknownOutcome the number of entries for which the previous leader reported an unknown
+   *     outcome to its callers; empty until it has reported them
+   */
+  public record InFlight(OptionalLong inherited, OptionalLong unknownOutcome) {}
+}

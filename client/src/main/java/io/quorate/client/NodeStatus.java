@@ -1,100 +1,217 @@
 package io.quorate.client;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Describes one node, as reported by the node itself or, if it is unreachable, by the leader.
+ * Describes one node, as reported by the node itself and by the leader.
+ *
+ * <p>If the node is not {@link #reachable}, only its identity and the leader's measurements are
+ * available: its role is {@link Role#NONE}, and the counters that it reports itself are 0.
  * Immutable.
  *
- * @param id the name of the node
- * @param nodeId the UUID of the node's data directory
- * @param address the gRPC address, {@code host:port}
- * @param raft the Raft address, {@code host:port}
- * @param http the HTTP address, {@code host:port}
- * @param role {@code "leader"}, {@code "follower"}, {@code "candidate"}, {@code "learner"}, {@code
- *     "witness"} or {@code "none"}
+ * @param name the name of the node; a replacement has the name of the member that it replaces
+ * @param id the UUID of the node's data directory
+ * @param addresses the addresses on which the node listens
+ * @param region the node's region; empty if none is configured
+ * @param version the node's software version; empty if the node is unreachable
+ * @param role the node's current role
  * @param voter whether the node votes in elections
- * @param state {@code "starting"}, {@code "joining"}, {@code "replaying"}, {@code "recovering"},
- *     {@code "unconfirmed"}, {@code "running"}, {@code "cut_off"}, {@code "syncing"}, {@code
- *     "lagging"}, {@code "draining"}, {@code "disk_full"}, {@code "disk_stalled"}, {@code
- *     "halted"}, {@code "removed"} or {@code "unreachable"}
- * @param reachable whether the node responded to the status request
- * @param reason the reason why the node does not serve requests, if any
- * @param leader the name of the leader that the node follows
- * @param leaderReady whether the node is the leader and is ready to accept writes
- * @param term the node's current Raft term
- * @param appliedIndex the index of the last log entry that the node has applied
- * @param durableIndex the index of the last log entry whose effect the node's store would retain
- *     after a power failure
- * @param commitIndex the highest log index that the node knows to be committed
- * @param lagEntries the number of committed log entries that the node has not applied; -1 if
- *     unknown
- * @param lagOperations the number of operations in those entries; -1 if unknown
- * @param lagBytes the size of those entries, in bytes; -1 if unknown
- * @param lagMs the age of the oldest committed entry that the node has not applied, in
- *     milliseconds; -1 if unknown
- * @param version the node's software version
- * @param digest the root of the incrementally maintained state digest, in hexadecimal
- * @param digestIndex the applied index at which the digest was taken
- * @param operations the operation counter of the node's state
- * @param logStartIndex the first index in the node's Raft log
- * @param logBytes the size of the node's Raft log, in bytes
- * @param timeMs the cluster time of the last applied entry, in milliseconds
- * @param clockOffsetMs the node's wall clock minus the leader's, in milliseconds and accurate to
- *     half a round trip; empty if unknown
- * @param keys the estimated number of keys
- * @param bytesReceived the number of bytes received in checkpoint transfers since the node started
- * @param fullSyncs the number of checkpoint transfers completed since the node started
- * @param logBytesReceived the number of log bytes appended since the node started
- * @param replicaState the leader's view of the node: {@code "connected"}, {@code "syncing"}, {@code
- *     "lagging"} or {@code "disconnected"}; empty if the node is the leader or no leader has
- *     reported a state
- * @param lastHeardMs the time at which the leader last heard from the node, in milliseconds since
- *     the Unix epoch; -1 if unknown
- * @param catchUpMs the estimated time until the node catches up at its current rate, in
- *     milliseconds; -1 if unknown or if it is not catching up
- * @param logBytesSent the number of log bytes that the leader has sent to the node since the leader
- *     started; -1 if unknown
- * @param checkpointBytes the size of the last checkpoint that the node received, in bytes; -1 if it
- *     has received none since it started
- * @param servesReads whether clients should read from the node; false if it lags too far behind
+ * @param state the node's current state
+ * @param reachable whether the node responded to the status request as a member of the cluster
+ * @param reason a description of the node's current problem, if any
+ * @param raft the node's Raft state
+ * @param storage the state of the node's data
+ * @param progress the leader's view of the node as a replica
+ * @param traffic the replication traffic to the node
+ * @param clockOffset the node's wall clock minus the leader's, accurate to half a round trip; empty
+ *     if unknown
  */
 public record NodeStatus(
+    String name,
     String id,
-    String nodeId,
-    String address,
-    String raft,
-    String http,
-    String role,
+    Addresses addresses,
+    Optional<String> region,
+    Optional<String> version,
+    Role role,
     boolean voter,
-    String state,
+    State state,
     boolean reachable,
-    String reason,
-    String leader,
-    boolean leaderReady,
-    long term,
-    long appliedIndex,
-    long durableIndex,
-    long commitIndex,
-    long lagEntries,
-    long lagOperations,
-    long lagBytes,
-    long lagMs,
-    String version,
-    String digest,
-    long digestIndex,
-    long operations,
-    long logStartIndex,
-    long logBytes,
-    long timeMs,
-    OptionalLong clockOffsetMs,
-    long keys,
-    long bytesReceived,
-    long fullSyncs,
-    long logBytesReceived,
-    String replicaState,
-    long lastHeardMs,
-    long catchUpMs,
-    long logBytesSent,
-    long checkpointBytes,
-    boolean servesReads) {}
+    Optional<String> reason,
+    Raft raft,
+    Storage storage,
+    Progress progress,
+    Traffic traffic,
+    Optional<Duration> clockOffset) {
+  /** {@return the address on which the node serves clients, {@code host:port}} */
+  public String address() {
+    return addresses.grpc();
+  }
+
+  /** The role of a node in its replication group. */
+  public enum Role {
+    /** The node is the leader, which is called the primary in primary-replica mode. */
+    LEADER,
+    /** The node replicates the leader's log and votes in elections. */
+    FOLLOWER,
+    /** The node is requesting votes. */
+    CANDIDATE,
+    /** The node replicates the leader's log but does not vote. */
+    LEARNER,
+    /** The node votes and stores the log, but has no data. */
+    WITNESS,
+    /** The node is unreachable or is not an active member. */
+    NONE,
+    /** The server reported a value that this client does not recognize. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** The operational state of a node. {@link NodeStatus#reason} may give details. */
+  public enum State {
+    /** The node is opening its data and its log. */
+    STARTING,
+    /** The node is waiting to be admitted to the cluster or to receive its first entries. */
+    JOINING,
+    /** The node is applying the log entries that it had stored before it restarted. */
+    REPLAYING,
+    /** The node cannot append to its log, and does not count toward any quorum. */
+    RECOVERING,
+    /** The node is a restarted primary that is verifying that no replica was promoted. */
+    UNCONFIRMED,
+    /** The node operates normally. */
+    RUNNING,
+    /** The node responds to status requests, but the leader cannot reach it. */
+    CUT_OFF,
+    /** The node is receiving a checkpoint. */
+    SYNCING,
+    /** The node lags by more than the configured threshold. */
+    LAGGING,
+    /** The node has been drained and does not become the leader. */
+    DRAINING,
+    /** The node's disk is full or nearly full. */
+    DISK_FULL,
+    /** The node's disk does not complete writes in time. */
+    DISK_STALLED,
+    /** The node has stopped serving because it cannot continue safely. */
+    HALTED,
+    /** The node has stopped replicating after a failure. */
+    STOPPED,
+    /** The node has been removed from the cluster. */
+    REMOVED,
+    /** The node did not respond to the status request. */
+    UNREACHABLE,
+    /** The server reported a value that this client does not recognize. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Lists the addresses of a node, each as {@code host:port}. Immutable.
+   *
+   * @param grpc the gRPC address
+   * @param raft the Raft address; empty until the node has joined a cluster
+   * @param http the HTTP address; empty until the node has joined a cluster
+   */
+  public record Addresses(String grpc, Optional<String> raft, Optional<String> http) {}
+
+  /**
+   * Describes a node's Raft state and log. Immutable.
+   *
+   * @param term the node's current term
+   * @param leader the name of the leader that the node follows; empty if it knows none
+   * @param leaderReady whether the node is the leader and is ready to accept writes
+   * @param commitIndex the highest log index that the node knows to be committed
+   * @param appliedIndex the index of the last log entry that the node has applied
+   * @param logStartIndex the first index in the node's log
+   * @param logBytes the size of the node's log, in bytes
+   */
+  public record Raft(
+      long term,
+      Optional<String> leader,
+      boolean leaderReady,
+      long commitIndex,
+      long appliedIndex,
+      long logStartIndex,
+      long logBytes) {}
+
+  /**
+   * Describes a node's data. Immutable.
+   *
+   * @param durableIndex the index of the last log entry whose effect has been flushed to the
+   *     database files; later entries are replayed from the log after a power failure
+   * @param operations the number of operations that the node has applied
+   * @param keys the estimated number of keys
+   * @param bytes the size of the database files, without the log and search indexes; empty on a
+   *     witness and while the database is closed
+   * @param digest the digest of the data; empty on a witness and while the database is closed
+   * @param clusterTime the cluster time of the last applied entry; empty if there is none
+   */
+  public record Storage(
+      long durableIndex,
+      long operations,
+      long keys,
+      OptionalLong bytes,
+      Optional<Digest> digest,
+      Optional<Instant> clusterTime) {}
+
+  /**
+   * Summarizes a node's data. Nodes with the same data have equal digests at the same index.
+   * Immutable.
+   *
+   * @param root the root hash, in hexadecimal
+   * @param index the applied index at which the digest was taken
+   */
+  public record Digest(String root, long index) {}
+
+  /**
+   * Describes a replica from the leader's point of view. A replica that has lost contact with the
+   * leader reports its own estimate. Immutable.
+   *
+   * @param state the state of the replica; {@link ReplicaState#UNKNOWN} for the leader itself
+   * @param lag how far the replica is behind the leader
+   * @param catchUp the estimated time until the replica catches up at its current rate; empty if
+   *     unknown or if it is not catching up
+   * @param lastContact the time at which the leader last heard from the replica; empty if there has
+   *     been no contact since it became the leader
+   * @param servesReads whether clients should read from the node; false if it lags too far behind
+   */
+  public record Progress(
+      ReplicaState state,
+      ReplicationLag lag,
+      Optional<Duration> catchUp,
+      Optional<Instant> lastContact,
+      boolean servesReads) {}
+
+  /**
+   * Measures the replication traffic to a node. Immutable.
+   *
+   * @param logBytesSent the number of log bytes that the leader has sent to the node since the
+   *     leader started; empty if unknown
+   * @param logBytesReceived the number of log bytes that the node has appended since it started
+   * @param checkpointBytesReceived the number of checkpoint bytes that the node has received since
+   *     it started
+   * @param fullSyncs the number of checkpoint transfers completed since the node started
+   * @param lastCheckpointBytes the size of the last checkpoint that the node received; empty if it
+   *     has received none since it started
+   */
+  public record Traffic(
+      OptionalLong logBytesSent,
+      long logBytesReceived,
+      long checkpointBytesReceived,
+      long fullSyncs,
+      OptionalLong lastCheckpointBytes) {}
+}

@@ -49,7 +49,7 @@ public interface Replication {
    * @return the replicas, ordered by name
    * @throws QuorateException if the call fails or times out
    */
-  List<Replica> replicas();
+  List<NodeStatus> replicas();
 
   /**
    * Saves replication settings in a node's data directory. The settings take effect when the node

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Reports replication traffic and backlog. Immutable.
@@ -10,23 +11,19 @@ import java.util.Optional;
  *     started, after compression
  * @param bytesReceived the number of log and checkpoint bytes that the reachable replicas have
  *     received since each of them started
- * @param lastSync the time of the last write that the primary has applied; empty if unknown
- * @param operationsPending the number of operations that the slowest replica has not applied; -1 if
- *     no replica's lag is known
- * @param snapshotBytes the size in bytes of the largest of the checkpoints that the replicas last
- *     received; -1 if there is none
- * @param connectedReplicas the number of replicas for which {@link ReplicaState#isConnected} is
- *     true
- * @param offset the number of operations that the primary has applied; -1 if unknown
- * @param logSize the number of operations retained for disconnected or lagging replicas; -1 if
- *     unknown
+ * @param lastContact the time of the primary's most recent contact with any replica; empty if there
+ *     has been none
+ * @param operationsPending the number of operations that the slowest replica has not applied; empty
+ *     if no replica's lag is known
+ * @param snapshotBytes the size of the largest checkpoint that a replica last received; empty if
+ *     there is none
+ * @param logSize the number of operations that the primary retains for disconnected or lagging
+ *     replicas; empty if no primary is known
  */
 public record ReplicationStats(
     long bytesSent,
     long bytesReceived,
-    Optional<Instant> lastSync,
-    long operationsPending,
-    long snapshotBytes,
-    int connectedReplicas,
-    long offset,
-    long logSize) {}
+    Optional<Instant> lastContact,
+    OptionalLong operationsPending,
+    OptionalLong snapshotBytes,
+    OptionalLong logSize) {}

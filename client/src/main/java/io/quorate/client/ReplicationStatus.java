@@ -1,24 +1,45 @@
 package io.quorate.client;
 
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
 /**
- * Summarizes the state of a primary and its replicas. Immutable.
+ * Summarizes replication from the leader (the primary) to the other data nodes (its replicas).
+ * Immutable.
  *
- * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}, or {@code "consensus"} in
- *     consensus mode
- * @param primary the name of the primary; empty if none is known
- * @param address the {@code host:port} of the primary; empty if none is known
- * @param connectedReplicas the number of replicas for which {@link ReplicaState#isConnected} is
- *     true
- * @param offset the number of operations that the primary has applied; -1 if unknown
- * @param logSize the number of operations retained for disconnected or lagging replicas; -1 if
- *     unknown
- * @param lagMs the lag of the slowest replica, in milliseconds; -1 if no replica's lag is known
+ * @param mode the replication mode
+ * @param primary the primary; empty if none is known
+ * @param replicas the replicas, ordered by name; includes unreachable replicas, but no witnesses
+ * @param connectedReplicas the number of replicas that have a working connection to the primary,
+ *     however far behind they are
+ * @param upToDate whether there is a primary and every replica is reachable and {@link
+ *     ReplicaState#CONNECTED}
+ * @param maxLag the lag of the slowest replica; empty if no replica's lag is known
+ * @param stats the replication traffic and backlog
  */
 public record ReplicationStatus(
-    String mode,
-    String primary,
-    String address,
+    ReplicationMode mode,
+    Optional<NodeStatus> primary,
+    List<NodeStatus> replicas,
     int connectedReplicas,
-    long offset,
-    long logSize,
-    long lagMs) {}
+    boolean upToDate,
+    Optional<Duration> maxLag,
+    ReplicationStats stats) {
+  /**
+   * Creates an instance, copying the lists.
+   *
+   * @param mode the replication mode
+   * @param primary the primary
+   * @param replicas the replicas, ordered by name
+   * @param connectedReplicas the number of replicas that have a working connection to the primary,
+   *     however far behind they are
+   * @param upToDate whether there is a primary and every replica is reachable and {@link
+   *     ReplicaState#CONNECTED}
+   * @param maxLag the lag of the slowest replica
+   * @param stats the replication traffic and backlog
+   */
+  public ReplicationStatus {
+    replicas = List.copyOf(replicas);
+  }
+}

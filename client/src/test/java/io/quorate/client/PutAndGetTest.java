@@ -125,6 +125,6 @@ class PutAndGetTest {
   @Test
   void returnsClusterAndNodeStatus() {
     assertEquals("fake", client.admin().status().cluster());
-    assertEquals("n2", client.admin().localStatus(cluster.node(2).address()).id());
+    assertEquals("n2", client.admin().localStatus(cluster.node(2).address()).name());
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.client.LeaderChange;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationLag;
+import io.quorate.client.internal.DecodeStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
@@ -110,12 +111,7 @@ public final class EmbeddedNode implements AutoCloseable {
    */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
-    return status.getLeaderReady()
-        ? ReplicationLag.of(0, 0, 0)
-        : ReplicationLag.of(
-            status.hasLagOperations() ? status.getLagOperations() : -1,
-            status.hasLagBytes() ? status.getLagBytes() : -1,
-            status.hasLagMs() ? status.getLagMs() : -1);
+    return status.getLeaderReady() ? ReplicationLag.ZERO : DecodeStatus.lag(status);
   }
 
   /**

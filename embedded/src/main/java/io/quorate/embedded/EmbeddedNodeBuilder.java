@@ -1,12 +1,12 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.server.api.NodeState;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.Node;
-import io.quorate.server.raft.EpochConfirmation;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -191,10 +191,10 @@ public final class EmbeddedNodeBuilder {
     node.serve();
     while (node.notReadyReason().isPresent()) {
       var status = node.status();
-      if (node.retiredReason().isPresent() || status.getState().equals("halted")) {
+      if (node.retiredReason().isPresent() || NodeState.of(status) == NodeState.HALTED) {
         throw new StartupException(node.retiredReason().orElse(status.getReason()));
       }
-      if (status.getState().equals(EpochConfirmation.STATE)) {
+      if (NodeState.of(status) == NodeState.UNCONFIRMED) {
         break;
       }
       Thread.sleep(POLL_INTERVAL);
@@ -253,7 +253,7 @@ public final class EmbeddedNodeBuilder {
 
   private static String fetchNodeName(String address) {
     try (QuorateClient client = QuorateClient.builder().endpoints(address).build()) {
-      return client.admin().localStatus(address).id();
+      return client.admin().localStatus(address).name();
     }
   }
 }

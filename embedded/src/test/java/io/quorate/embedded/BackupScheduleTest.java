@@ -51,7 +51,7 @@ class BackupScheduleTest {
       var status = node.client().admin().status().backup().orElseThrow();
       assertEquals(
           BackupStore.open(repository.toString(), null, ProgressListener.NONE).newest().id(),
-          status.latestId());
+          status.latestId().orElseThrow());
       assertTrue(status.age().isPresent());
     } finally {
       monitor.stop(0);

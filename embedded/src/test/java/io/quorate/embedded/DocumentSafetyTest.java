@@ -51,7 +51,8 @@ class DocumentSafetyTest {
   private final EmbeddedNode node = Quorate.embedded().start();
   private final QuorateClient client = node.client();
   private final HttpClient http = HttpClient.newHttpClient();
-  private final String base = "http://" + client.admin().localStatus(node.address()).http();
+  private final String base =
+      "http://" + client.admin().localStatus(node.address()).addresses().http().orElseThrow();
   private DocumentCollection documents = client.collection("none");
 
   @BeforeEach

@@ -52,7 +52,7 @@ class EmbeddedNodeTest {
       assertEquals(Optional.of(VALUE), node.client().kv().get(KEY).value());
       var status = node.clusterStatus();
       assertTrue(status.writable());
-      assertEquals(node.name(), status.leader());
+      assertEquals(Optional.of(node.name()), status.leader());
     }
   }
 
@@ -122,8 +122,8 @@ class EmbeddedNodeTest {
       await().until(() -> replica.replicationLag().operations().equals(OptionalLong.of(0)));
       var replication = replica.client().replication();
       await().until(() -> replication.status().connectedReplicas() == 1);
-      assertEquals(primary.address(), replication.status().address());
-      assertEquals(primary.name(), replication.status().primary());
+      assertEquals(primary.address(), replication.status().primary().orElseThrow().address());
+      assertEquals(primary.name(), replication.status().primary().orElseThrow().name());
       var replicaStatus = replication.replicas().getFirst();
       assertEquals(replica.name(), replicaStatus.name());
       assertEquals(replica.address(), replicaStatus.address());
@@ -149,11 +149,19 @@ class EmbeddedNodeTest {
   void statusAdvisesANewReplicaAfterTheOnlyOneIsRemoved() {
     try (var primary = Quorate.embedded().primary().name("p").start()) {
       try (var _ = Quorate.embedded().replicaOf(primary.address()).name("gone").start()) {
-        await().until(() -> primary.clusterStatus().replication().orElseThrow().members() == 2);
+        await().until(() -> primary.clusterStatus().writeQuorum().orElseThrow().members() == 2);
       }
       primary.client().admin().forceRemoveNode("gone");
 
-      await().until(() -> primary.clusterStatus().reason().endsWith("start another replica"));
+      await()
+          .until(
+              () ->
+                  primary
+                      .clusterStatus()
+                      .health()
+                      .reason()
+                      .orElse("")
+                      .endsWith("start another replica"));
     }
   }
 
@@ -175,7 +183,14 @@ class EmbeddedNodeTest {
       var admin = primary.client().admin();
       var kv = primary.client().kv().withTimeout(Duration.ofMinutes(1));
       await()
-          .until(() -> primary.clusterStatus().reason().contains("down, wiped cannot be reached"));
+          .until(
+              () ->
+                  primary
+                      .clusterStatus()
+                      .health()
+                      .reason()
+                      .orElse("")
+                      .contains("down, wiped cannot be reached"));
       assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
       admin.forceRemoveNode("wiped");
       var starting =
@@ -185,7 +200,7 @@ class EmbeddedNodeTest {
           .until(() -> primary.clusterStatus().nodes().size() == 3);
       assertThrows(
           QuorateException.class, () -> kv.withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE));
-      var reason = primary.clusterStatus().reason();
+      var reason = primary.clusterStatus().health().reason().orElse("");
       assertTrue(reason.contains("and down cannot be reached"), reason);
       if (!comesBack) {
         admin.forceRemoveNode("down");
@@ -207,7 +222,7 @@ class EmbeddedNodeTest {
         .atMost(Duration.ofMinutes(1))
         .until(
             () ->
-                primary.clusterStatus().replication().orElseThrow().members() == 2
+                primary.clusterStatus().writeQuorum().orElseThrow().members() == 2
                     && admin.okToStop("down").ok()
                     && admin.okToStop("wiped").ok());
   }
@@ -224,7 +239,7 @@ class EmbeddedNodeTest {
                 assertEquals(
                     votes,
                     primary.clusterStatus().nodes().stream()
-                        .collect(Collectors.toMap(NodeStatus::id, NodeStatus::voter))));
+                        .collect(Collectors.toMap(NodeStatus::name, NodeStatus::voter))));
   }
 
   @Test
@@ -237,10 +252,10 @@ class EmbeddedNodeTest {
       assertThrows(
           InvalidArgumentException.class,
           () -> replication.configure(node.address(), ReplicationSettings.replicaOf("other:7400")));
-      assertEquals(1_000_000, replication.status().logSize());
+      assertEquals(1_000_000, replication.stats().logSize().orElseThrow());
     }
     try (var node = Quorate.embedded().primary().dataDir(dataDir).start()) {
-      assertEquals(5000, node.client().replication().status().logSize());
+      assertEquals(5000, node.client().replication().stats().logSize().orElseThrow());
     }
   }
 
@@ -252,7 +267,7 @@ class EmbeddedNodeTest {
       first.client().kv().put(KEY, VALUE);
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> first.clusterStatus().failureTolerance() == 1);
+          .until(() -> first.clusterStatus().health().failureTolerance() == 1);
       var change = third.stepDown();
       assertEquals("n1", change.previous());
       assertNotEquals("n1", change.leader());

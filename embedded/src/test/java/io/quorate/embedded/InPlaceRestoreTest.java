@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Consistency;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.PageExpiredException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -82,7 +83,7 @@ class InPlaceRestoreTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
-        .until(() -> nodes.getFirst().client().admin().status().failureTolerance() == 1);
+        .until(() -> nodes.getFirst().client().admin().status().health().failureTolerance() == 1);
   }
 
   @Test
@@ -290,9 +291,10 @@ class InPlaceRestoreTest {
                             node ->
                                 "%s %s %s"
                                     .formatted(
-                                        node.id(),
+                                        node.name(),
                                         node.state(),
-                                        Set.of("leader", "follower").contains(node.role())))
+                                        Set.of(NodeStatus.Role.LEADER, NodeStatus.Role.FOLLOWER)
+                                            .contains(node.role())))
                         .sorted()
                         .toList()));
   }
@@ -385,7 +387,10 @@ class InPlaceRestoreTest {
         .until(
             () ->
                 client.admin().status().nodes().stream()
-                    .allMatch(node -> node.state().equals("running") && node.lagEntries() == 0));
+                    .allMatch(
+                        node ->
+                            node.state() == NodeStatus.State.RUNNING
+                                && node.progress().lag().entries().orElse(-1) == 0));
   }
 
   private Path repository() {
@@ -406,7 +411,7 @@ class InPlaceRestoreTest {
               new BackupJob.Source(
                   status.cluster(),
                   status.groupId(),
-                  node.id(),
+                  node.name(),
                   node.address(),
                   status.commitIndex()))
           .backup();

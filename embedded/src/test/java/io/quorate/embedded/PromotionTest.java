@@ -16,6 +16,7 @@ import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ReplicationMode;
 import io.quorate.client.RolledBackKey;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
@@ -252,7 +253,7 @@ class PromotionTest {
     System.out.println(on.message());
     assertTrue(on.done());
     n1.client().kv().put("key/1", "v1");
-    await().until(() -> n1.client().admin().status().failureTolerance() == 1);
+    await().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
     var others = new ArrayList<>(nodes.subList(1, 3));
     n1.close();
     nodes.remove(n1);
@@ -278,7 +279,7 @@ class PromotionTest {
     start("n1", Quorate.embedded().primary());
     n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/4", "v4");
     assertHasKeys(n2.client().kv(), 5);
-    await().until(() -> n2.client().admin().status().failureTolerance() == 1);
+    await().until(() -> n2.client().admin().status().health().failureTolerance() == 1);
     var off = n2.client().replication().setAutoFailover(false);
     System.out.println(off.message());
     n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/5", "v5");
@@ -291,22 +292,22 @@ class PromotionTest {
     var first = start("n1", sync.set("replication.sync_quorum", "2"));
     var n2 = replica("n2", first);
     var n3 = replica("n3", first);
-    await().until(() -> first.clusterStatus().replication().orElseThrow().members() == 3);
+    await().until(() -> first.clusterStatus().writeQuorum().orElseThrow().members() == 3);
     var client = n2.client();
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
     first.close();
     nodes.remove(first);
     var lowered = replication.promote("n2"); // n2 configures no mode or quorum
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
-    assertEquals(2, n2.clusterStatus().replication().orElseThrow().members());
+    assertEquals(2, n2.clusterStatus().writeQuorum().orElseThrow().members());
     var n1 = start("n1", sync);
-    await().until(() -> n2.clusterStatus().replication().orElseThrow().members() == 3);
+    await().until(() -> n2.clusterStatus().writeQuorum().orElseThrow().members() == 3);
     replication.setAutoFailover(true);
     client.admin().transferLeadership("n3", Duration.ofSeconds(20));
     var off = replication.setAutoFailover(false);
-    var quorum = n3.clusterStatus().replication().orElseThrow();
+    var quorum = n3.clusterStatus().writeQuorum().orElseThrow();
     assertEquals(
-        List.of("n3", "sync", 2, 3),
+        List.of("n3", ReplicationMode.SYNC, 2, 3),
         List.of(off.to(), quorum.mode(), quorum.syncQuorum(), quorum.members()));
     replication.setAutoFailover(true);
     client.kv().put("all", "1");
@@ -329,7 +330,7 @@ class PromotionTest {
     var n2 = replica("n2", n1);
     awaitReplicas(1);
     admit("late", n2);
-    await().until(() -> n1.clusterStatus().replication().orElseThrow().members() == 2);
+    await().until(() -> n1.clusterStatus().writeQuorum().orElseThrow().members() == 2);
     n1.client().kv().put("key/0", "v0"); // tells n2 it is in the in-sync set
     n1.close();
     nodes.remove(n1);
@@ -342,7 +343,8 @@ class PromotionTest {
       await()
           .atMost(Duration.ofSeconds(30))
           .ignoreExceptions()
-          .until(() -> !client.admin().localStatus("127.0.0.1:" + port).role().equals("none"));
+          .until(
+              () -> client.admin().localStatus("127.0.0.1:" + port).role() != NodeStatus.Role.NONE);
     }
     assertTrue(n2.promoteToPrimary().done());
     starting.join();
@@ -371,7 +373,8 @@ class PromotionTest {
         .until(
             () ->
                 primary.clusterStatus().nodes().stream()
-                    .anyMatch(node -> node.id().equals(name) && node.appliedIndex() >= written));
+                    .anyMatch(
+                        node -> node.name().equals(name) && node.raft().appliedIndex() >= written));
   }
 
   /** Returns the first of three consecutive free ports. */
@@ -412,6 +415,6 @@ class PromotionTest {
     assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
     assertEquals(
         List.of("n1", "n2", "n3"),
-        n2.clusterStatus().nodes().stream().map(NodeStatus::id).sorted().toList());
+        n2.clusterStatus().nodes().stream().map(NodeStatus::name).sorted().toList());
   }
 }

@@ -98,8 +98,8 @@ final class ReplicatedNodes implements AutoCloseable {
     try (var client = client(primary).build()) {
       soon()
           .until(
-              () -> client.admin().status().replication().orElseThrow(),
-              replication -> replication.members() == replication.wanted());
+              () -> client.admin().status().writeQuorum().orElseThrow(),
+              replication -> replication.members() == replication.desiredMembers());
       soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
     }
     // A pending change of the in-sync set keeps later writes out of the log until it commits.

@@ -68,7 +68,9 @@ class ReplicationModeTest {
   @Test
   void modeChangeOverridesTheConfigurationAndSurvivesARestart() throws Exception {
     try (var client = start("async", 2)) {
-      soon().untilAsserted(() -> assertEquals(List.of(), client.admin().status().warnings()));
+      soon()
+          .untilAsserted(
+              () -> assertEquals(List.of(), client.admin().status().health().warnings()));
       assertResponse(409, "needs 2", post("n2", "/replication/mode", mode("sync", 2)));
       assertResponse(400, "semi-sync", post("n2", "/replication/mode", "{\"mode\":\"fast\"}"));
       assertResponse(200, "sync", post("n2", "/replication/mode", mode("sync", 1)));
@@ -81,9 +83,11 @@ class ReplicationModeTest {
           .untilAsserted(
               () -> {
                 var status = client.admin().status();
-                assertEquals("n1 sync", status.leader() + " " + mode(status));
+                assertEquals("n1 sync", status.leader().orElse("") + " " + mode(status));
                 assertContains(
-                    status.warnings(), "n1, n2: replication.mode", "replication mode async");
+                    status.health().warnings(),
+                    "n1, n2: replication.mode",
+                    "replication mode async");
               });
 
       nodes().stop("n2");
@@ -110,7 +114,7 @@ class ReplicationModeTest {
           .untilAsserted(
               () ->
                   assertContains(
-                      client.admin().status().warnings(),
+                      client.admin().status().health().warnings(),
                       "quorate replication mode sync --sync-quorum 2",
                       "quorate replication auto-failover on",
                       "quorate replication promote --node n1",
@@ -124,7 +128,7 @@ class ReplicationModeTest {
       client.replication().setAutoFailover(true);
       client.admin().transferLeadership("n1", Duration.ofSeconds(20));
       client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("before", "1");
-      var tolerance = client.admin().status().failureTolerance();
+      var tolerance = client.admin().status().health().failureTolerance();
 
       nodes().stop("n3");
       // The leader has not detected the failure yet, so it normally logs this write and commits it
@@ -137,7 +141,7 @@ class ReplicationModeTest {
       soon().until(() -> get("n1", "/writable").statusCode() == 503);
       assertEquals(0, tolerance);
       assertResponse(503, "n3 cannot be reached", post("n1", "/kv/set", PUT));
-      assertContains(client.admin().status().reason(), "n3 cannot be reached");
+      assertContains(client.admin().status().health().reason().orElse(""), "n3 cannot be reached");
       assertEquals("sync", mode(client.admin().status()));
       for (var name : List.of("n1", "n2")) {
         assertResponse(404, "", get(name, "/kv/get/pending?consistency=eventual"));
@@ -192,7 +196,7 @@ class ReplicationModeTest {
       // replication.replica_timeout (60 s).
       soon()
           .until(
-              () -> client.replication().replicas().getFirst().state(),
+              () -> client.replication().replicas().getFirst().progress().state(),
               ReplicaState.DISCONNECTED::equals);
       assertEquals(0, client.replication().status().connectedReplicas());
       assertResponse(200, "\"connected_replicas\":0", get("n1", "/replication/status"));
@@ -215,7 +219,7 @@ class ReplicationModeTest {
     try (var client = start("semi-sync", 2)) {
       client.kv().put("k", "v");
       nodes().stop("n1");
-      assertContains(client.admin().status().reason(), advice);
+      assertContains(client.admin().status().health().reason().orElse(""), advice);
       soon().untilAsserted(() -> assertResponse(503, advice, post("n2", "/kv/set", PUT)));
       // A read whose last attempt runs into the deadline reports a plain timeout.
       soon().untilAsserted(() -> assertContains(get("n2", "/kv/get/k").body(), advice));
@@ -234,7 +238,7 @@ class ReplicationModeTest {
   }
 
   private static String mode(ClusterStatus status) {
-    return status.replication().map(ClusterStatus.Replication::mode).orElse(status.mode());
+    return status.replication().mode().toString();
   }
 
   private static String mode(String mode, int syncQuorum) {

@@ -113,7 +113,7 @@ class RestartedPrimaryTest {
     try (var client = nodes.client("n1").build()) {
       var status = client.admin().status();
       assertFalse(status.writable());
-      assertNamesReplicaAndOverride(status.reason());
+      assertNamesReplicaAndOverride(status.health().reason().orElse(""));
       var kv = client.kv().withTimeout(Duration.ofMillis(700));
       awaitExplainedFailure(() -> kv.put("ghost", "x"));
       awaitExplainedFailure(() -> kv.get("key"));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.DataLoss;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
@@ -66,7 +67,7 @@ class WitnessTest {
     var witnessPort = freePortRange();
     var witness =
         start("w", Quorate.embedded().witnessOf(n1.address()).listen("127.0.0.1", witnessPort));
-    soon().until(() -> n1.client().admin().status().failureTolerance() == 1);
+    soon().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
     var kv = n1.client().kv().withTimeout(Duration.ofSeconds(30)); // w may be elected meanwhile
     kv.withWriteConcern(WriteConcern.parse("all:applied")).put("both", "1");
     stop(n2);
@@ -111,7 +112,7 @@ class WitnessTest {
           .until(
               () ->
                   client.admin().status().nodes().stream()
-                      .anyMatch(node -> node.role().equals("witness")));
+                      .anyMatch(node -> node.role() == NodeStatus.Role.WITNESS));
     }
   }
 

@@ -2,6 +2,7 @@ package io.quorate.testkit;
 
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.fault.DiskStall;
 import io.quorate.harness.fault.Fault;
@@ -126,8 +127,7 @@ public final class ClusterControl {
 
   private Optional<String> leaderOtherThan(String excluded) {
     var status = admin.status();
-    return Optional.of(status.leader())
-        .filter(leader -> status.writable() && !leader.isEmpty() && !leader.equals(excluded));
+    return status.leader().filter(leader -> status.writable() && !leader.equals(excluded));
   }
 
   /**
@@ -163,9 +163,9 @@ public final class ClusterControl {
     return status.nodes().stream()
         .anyMatch(
             each ->
-                each.id().equals(node.name())
+                each.name().equals(node.name())
                     && each.reachable()
-                    && each.state().equals("running")
+                    && each.state() == NodeStatus.State.RUNNING
                     && each.voter() != node.learner());
   }
 
@@ -570,8 +570,8 @@ public final class ClusterControl {
   private Optional<ClusterStatus> undrainUntilHealthy() {
     var status = admin.status();
     for (var node : status.nodes()) {
-      if (node.state().equals("draining")) {
-        var _ = admin.undrainNode(node.id());
+      if (node.state() == NodeStatus.State.DRAINING) {
+        var _ = admin.undrainNode(node.name());
       }
     }
     return Optional.of(status).filter(this::isHealthy);

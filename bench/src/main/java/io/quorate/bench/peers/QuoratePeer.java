@@ -6,7 +6,6 @@ import io.quorate.bench.turns.QuorateClients;
 import io.quorate.bench.turns.Row;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.client.NodeStatus;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,12 +58,15 @@ final class QuoratePeer implements Peer {
 
   @Override
   public String version() {
-    return running().status(running().node(1)).version();
+    return running().status(running().node(1)).version().orElseThrow();
   }
 
   /** Returns the highest term that any node reports, or 0 if no node responds. */
   long term() {
-    return running().status().values().stream().mapToLong(NodeStatus::term).max().orElse(0);
+    return running().status().values().stream()
+        .mapToLong(node -> node.raft().term())
+        .max()
+        .orElse(0);
   }
 
   @Override

@@ -132,7 +132,8 @@ public final class Cluster implements AutoCloseable {
     var status = status();
     return nodes.stream()
         .filter(ClusterNode::isUp)
-        .filter(node -> !status.containsKey(node) || !status.get(node).role().equals("witness"))
+        .filter(
+            node -> !status.containsKey(node) || status.get(node).role() != NodeStatus.Role.WITNESS)
         .toList();
   }
 
@@ -151,10 +152,13 @@ public final class Cluster implements AutoCloseable {
    */
   public Optional<ClusterNode> readyLeader() {
     var status = status();
-    var term = status.values().stream().mapToLong(NodeStatus::term).max().orElse(0);
+    var term = status.values().stream().mapToLong(node -> node.raft().term()).max().orElse(0);
     return status.entrySet().stream()
-        .filter(entry -> entry.getValue().role().equals("leader") && entry.getValue().leaderReady())
-        .filter(entry -> entry.getValue().term() == term)
+        .filter(
+            entry ->
+                entry.getValue().role() == NodeStatus.Role.LEADER
+                    && entry.getValue().raft().leaderReady())
+        .filter(entry -> entry.getValue().raft().term() == term)
         .map(Map.Entry::getKey)
         .findFirst();
   }
@@ -197,12 +201,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   private boolean isInSyncSetComplete() {
-    var replication = client.admin().status().replication();
-    return replication.filter(now -> now.members() == now.wanted()).isPresent();
+    var replication = client.admin().status().writeQuorum();
+    return replication.filter(now -> now.members() == now.desiredMembers()).isPresent();
   }
 
   private boolean isServing(NodeStatus status) {
-    return (primaryReplica || status.voter()) && status.state().equals("running");
+    return (primaryReplica || status.voter()) && status.state() == NodeStatus.State.RUNNING;
   }
 
   // Fails fast if a node could not start, since waiting would not help. The node's log has the
@@ -226,7 +230,7 @@ public final class Cluster implements AutoCloseable {
         TIMEOUT,
         () -> {
           var data = new HashMap<>(status());
-          data.values().removeIf(status -> status.role().equals("witness"));
+          data.values().removeIf(status -> status.role() == NodeStatus.Role.WITNESS);
           return new Digests<>(data, dataNodes()).areEqual();
         },
         this::describe);

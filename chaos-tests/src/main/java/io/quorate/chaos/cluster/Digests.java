@@ -27,22 +27,22 @@ record Digests<N>(Map<N, NodeStatus> status, List<N> expected) {
         requireSame(one, other);
       }
     }
-    return status.values().stream().map(NodeStatus::appliedIndex).distinct().count() == 1
-        && status.values().stream().map(NodeStatus::digestIndex).distinct().count() == 1
-        && !first.get().digest().isEmpty();
+    return status.values().stream().map(node -> node.raft().appliedIndex()).distinct().count() == 1
+        && status.values().stream().map(node -> node.storage().digest()).distinct().count() == 1
+        && first.get().storage().digest().isPresent();
   }
 
   private static void requireSame(Map.Entry<?, NodeStatus> one, Map.Entry<?, NodeStatus> other) {
-    if (one.getValue().digestIndex() == other.getValue().digestIndex()
-        && !one.getValue().digest().equals(other.getValue().digest())) {
+    var digest = one.getValue().storage().digest().orElse(null);
+    var otherDigest = other.getValue().storage().digest().orElse(null);
+    if (digest != null
+        && otherDigest != null
+        && digest.index() == otherDigest.index()
+        && !digest.equals(otherDigest)) {
       throw new AssertionError(
           "the states differ at index %d: %s has digest %s, %s has %s"
               .formatted(
-                  one.getValue().digestIndex(),
-                  one.getKey(),
-                  one.getValue().digest(),
-                  other.getKey(),
-                  other.getValue().digest()));
+                  digest.index(), one.getKey(), digest.root(), other.getKey(), otherDigest.root()));
     }
   }
 }

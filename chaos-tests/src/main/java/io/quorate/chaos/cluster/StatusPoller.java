@@ -81,20 +81,23 @@ final class StatusPoller {
           + ", "
           + result.failures().getOrDefault(node, "not queried");
     }
-    return "%s %s %s term %d leader %s ready %s applied %d commit %d durable %d log from %d digest %s@%d %s"
+    return "%s %s %s term %d leader %s ready %s applied %d commit %d durable %d log from %d digest %s %s"
         .formatted(
             node.name(),
             status.role(),
             status.state(),
-            status.term(),
-            status.leader(),
-            status.leaderReady(),
-            status.appliedIndex(),
-            status.commitIndex(),
-            status.durableIndex(),
-            status.logStartIndex(),
-            status.digest(),
-            status.digestIndex(),
-            status.reason());
+            status.raft().term(),
+            status.raft().leader().orElse("none"),
+            status.raft().leaderReady(),
+            status.raft().appliedIndex(),
+            status.raft().commitIndex(),
+            status.storage().durableIndex(),
+            status.raft().logStartIndex(),
+            status
+                .storage()
+                .digest()
+                .map(digest -> digest.root() + "@" + digest.index())
+                .orElse("none"),
+            status.reason().orElse(""));
   }
 }

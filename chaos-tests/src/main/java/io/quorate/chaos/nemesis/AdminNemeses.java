@@ -96,7 +96,7 @@ final class AdminNemeses {
         () -> cluster.client().admin().removeNode(victim.name()),
         () ->
             cluster.client().admin().status().nodes().stream()
-                .noneMatch(node -> node.id().equals(victim.name())));
+                .noneMatch(node -> node.name().equals(victim.name())));
     victim.kill();
     victim.wipe();
     return () -> {

@@ -93,7 +93,7 @@ final class FullSyncNemeses {
           TIMEOUT,
           () ->
               load.ledger().acknowledgedCount() >= STATE_BYTES / VALUE_BYTES
-                  && cluster.status(cluster.leader()).logStartIndex() > 0,
+                  && cluster.status(cluster.leader()).raft().logStartIndex() > 0,
           () -> load.ledger() + "; " + cluster.describe());
     }
   }
@@ -106,9 +106,9 @@ final class FullSyncNemeses {
         () -> {
           var status = cluster.status().get(node);
           return status != null
-              && (status.bytesReceived() > bytes
-                  || status.fullSyncs() > 0
-                  || status.appliedIndex() > 0);
+              && (status.traffic().checkpointBytesReceived() > bytes
+                  || status.traffic().fullSyncs() > 0
+                  || status.raft().appliedIndex() > 0);
         },
         cluster::describe);
   }

@@ -143,7 +143,7 @@ final class Steps {
   private static void sameNameTwice(Installation installation, SplittableRandom random) {
     var deployment = installation.east();
     var node = deployment.randomMember(random);
-    var id = deployment.cluster().status(node).nodeId();
+    var id = deployment.cluster().status(node).id();
     var duplicate = deployment.spare();
     installation.log(
         "a second " + node + " starts with an empty data directory while " + node + " restarts");
@@ -159,7 +159,7 @@ final class Steps {
         Deployment.TIMEOUT,
         () -> deployment.cluster().status(node).voter(),
         deployment.cluster()::describe);
-    if (!deployment.cluster().status(node).nodeId().equals(id)) {
+    if (!deployment.cluster().status(node).id().equals(id)) {
       installation.addViolation(
           node + " was replaced as a member by another node with the same name");
     }

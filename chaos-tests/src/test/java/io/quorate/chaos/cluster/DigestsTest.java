@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.NodeStatus;
+import io.quorate.client.ReplicaState;
+import io.quorate.client.ReplicationLag;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +50,7 @@ class DigestsTest {
   private static Digests<String> of(NodeStatus... responses) {
     var status = new LinkedHashMap<String, NodeStatus>();
     for (var response : responses) {
-      status.put(response.id(), response);
+      status.put(response.name(), response);
     }
     return new Digests<>(status, List.of("n1", "n2", "n3"));
   }
@@ -56,41 +59,25 @@ class DigestsTest {
     return new NodeStatus(
         node,
         "",
-        "",
-        "",
-        "",
-        "follower",
+        new NodeStatus.Addresses("", Optional.empty(), Optional.empty()),
+        Optional.empty(),
+        Optional.empty(),
+        NodeStatus.Role.FOLLOWER,
         true,
-        "running",
+        NodeStatus.State.RUNNING,
         true,
-        "",
-        "n1",
-        false,
-        1,
-        index,
-        index,
-        index,
-        0,
-        0,
-        0,
-        0,
-        "",
-        digest,
-        index,
-        0,
-        0,
-        0,
-        0,
-        OptionalLong.empty(),
-        0,
-        0,
-        0,
-        0,
-        "",
-        0,
-        0,
-        0,
-        0,
-        true);
+        Optional.empty(),
+        new NodeStatus.Raft(1, Optional.of("n1"), false, index, index, 0, 0),
+        new NodeStatus.Storage(
+            index,
+            0,
+            0,
+            OptionalLong.empty(),
+            digest.isEmpty() ? Optional.empty() : Optional.of(new NodeStatus.Digest(digest, index)),
+            Optional.empty()),
+        new NodeStatus.Progress(
+            ReplicaState.CONNECTED, ReplicationLag.ZERO, Optional.empty(), Optional.empty(), true),
+        new NodeStatus.Traffic(OptionalLong.empty(), 0, 0, 0, OptionalLong.empty()),
+        Optional.empty());
   }
 }

@@ -73,10 +73,12 @@ final class BackupCreate extends ClientCommand {
                   new BackupJob.Source(
                       status.cluster(),
                       status.groupId(),
-                      node.id(),
+                      node.name(),
                       node.address(),
                       // A backup at the commit index contains every write acknowledged so far.
-                      node.servesReads() ? status.commitIndex() : node.appliedIndex()));
+                      node.progress().servesReads()
+                          ? status.commitIndex()
+                          : node.raft().appliedIndex()));
       progress.clear();
       report(result, Duration.ofNanos(System.nanoTime() - startedAt));
       return ExitCode.OK;
@@ -86,25 +88,26 @@ final class BackupCreate extends ClientCommand {
   private NodeStatus selectNode(ClusterStatus status, BackupStore backups) throws Exception {
     if (!from.equals(REPLICA)) {
       return status.nodes().stream()
-          .filter(node -> node.id().equals(from))
+          .filter(node -> node.name().equals(from))
           .findFirst()
           .orElseThrow(
               () ->
                   CommandFailure.failed(
                       "node '%s' not found; the nodes are %s"
-                          .formatted(from, status.nodes().stream().map(NodeStatus::id).toList())));
+                          .formatted(
+                              from, status.nodes().stream().map(NodeStatus::name).toList())));
     }
     var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
     var previousNode = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
-        .filter(node -> node.reachable() && node.state().equals("running"))
-        .filter(node -> !node.role().equals("witness")) // a witness stores no data
+        .filter(node -> node.reachable() && node.state() == NodeStatus.State.RUNNING)
+        .filter(node -> node.role() != NodeStatus.Role.WITNESS) // a witness stores no data
         .min(
-            Comparator.comparing((NodeStatus node) -> node.id().equals(status.leader()))
-                .thenComparing(node -> !node.servesReads())
-                .thenComparing(node -> !node.id().equals(previousNode))
-                .thenComparingLong(NodeStatus::lagEntries)
-                .thenComparing(NodeStatus::id))
+            Comparator.comparing((NodeStatus node) -> status.isLeader(node.name()))
+                .thenComparing(node -> !node.progress().servesReads())
+                .thenComparing(node -> !node.name().equals(previousNode))
+                .thenComparingLong(node -> node.progress().lag().entries().orElse(Long.MAX_VALUE))
+                .thenComparing(NodeStatus::name))
         .orElseThrow(
             () ->
                 CommandFailure.of(

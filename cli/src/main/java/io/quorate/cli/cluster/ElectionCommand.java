@@ -8,10 +8,12 @@ import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
 import io.quorate.text.Terms;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -59,11 +61,11 @@ public final class ElectionCommand extends CommandGroup {
           table.row(
               formatLocalTime(election.time()),
               Terms.formatCell(election.term()),
-              Names.orNone(election.from()),
+              election.from().orElse("none"),
               Names.orNone(election.to()),
               election.trigger(),
               election.cause(),
-              formatMillis(election.unavailableMs()));
+              formatMillis(election.timing().unavailable()));
         }
         output().text(table.toString());
       }
@@ -74,17 +76,18 @@ public final class ElectionCommand extends CommandGroup {
       return Json.fields()
           .add("time", election.time().toString())
           .add("term", election.term())
-          .add("from", Names.orNull(election.from()))
+          .add("from", election.from())
           .add("to", Names.orNull(election.to()))
           .add("trigger", election.trigger())
           .add("cause", election.cause())
-          .add("detected_ms", election.detectedMs())
-          .add("elected_ms", election.electedMs())
-          .add("unavailable_ms", election.unavailableMs())
-          .add("kind", election.kind())
-          .add("votes", election.votes())
-          .add("inherited_entries", election.inheritedEntries())
-          .add("unknown_entries", election.unknownEntries())
+          .add("detected_ms", election.timing().detected().map(Duration::toMillis).orElse(-1L))
+          .add("elected_ms", election.timing().elected().map(Duration::toMillis).orElse(-1L))
+          .add(
+              "unavailable_ms", election.timing().unavailable().map(Duration::toMillis).orElse(-1L))
+          .add("kind", election.kind().map(Election.Kind::toString).orElse(""))
+          .add("votes", election.votes().orElse(0))
+          .add("inherited_entries", election.inFlight().inherited().orElse(-1))
+          .add("unknown_entries", election.inFlight().unknownOutcome().orElse(-1))
           .add("reported", election.reported());
     }
 
@@ -98,31 +101,31 @@ public final class ElectionCommand extends CommandGroup {
               formatLocalTime(election.time()),
               Terms.format(election.term()),
               Names.orNone(election.to()),
-              Names.orNone(election.from()),
+              election.from().orElse("none"),
               election.trigger(),
               election.cause(),
               measured(election),
-              formatMillis(election.detectedMs()),
-              formatMillis(election.electedMs()),
+              formatMillis(election.timing().detected()),
+              formatMillis(election.timing().elected()),
               votes(election),
-              formatMillis(election.unavailableMs()),
-              election.inheritedEntries() < 0
+              formatMillis(election.timing().unavailable()),
+              election.inFlight().inherited().isEmpty()
                   ? "the entries that the new leader inherited were not counted"
                   : "the new leader inherited and committed "
-                      + election.inheritedEntries()
+                      + election.inFlight().inherited().getAsLong()
                       + " log entries",
-              election.unknownEntries() < 0
+              election.inFlight().unknownOutcome().isEmpty()
                   ? "the previous leader has not reported its unacknowledged entries"
                   : "the previous leader returned an unknown outcome for "
-                      + election.unknownEntries()
+                      + election.inFlight().unknownOutcome().getAsLong()
                       + " entries");
     }
 
     private static String votes(Election election) {
-      return switch (election.votes()) {
+      return switch (election.votes().orElse(0)) {
         case 0 -> "";
         case 1 -> " by 1 vote";
-        default -> " by " + election.votes() + " votes";
+        default -> " by " + election.votes().getAsInt() + " votes";
       };
     }
 
@@ -131,15 +134,15 @@ public final class ElectionCommand extends CommandGroup {
         return "";
       }
       String source = election.reported() ? " (reported by the previous leader)" : "";
-      return "Measured: " + election.kind() + source + ". ";
+      return "Measured: " + election.kind().get() + source + ". ";
     }
 
     private static String formatLocalTime(Instant time) {
       return TIME.format(time.atZone(ZoneId.systemDefault()));
     }
 
-    private static String formatMillis(long ms) {
-      return ms < 0 ? "(not measured)" : ms + "ms";
+    private static String formatMillis(Optional<Duration> time) {
+      return time.map(measured -> measured.toMillis() + "ms").orElse("(not measured)");
     }
   }
 }

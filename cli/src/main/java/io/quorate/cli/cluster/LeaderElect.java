@@ -23,7 +23,7 @@ final class LeaderElect extends LeaderSubcommand {
   LeaderChange change(Admin admin, Duration timeout) {
     if (node == null) return admin.stepDown();
     var status = admin.status();
-    return status.leader().equals(node)
+    return status.isLeader(node)
         ? new LeaderChange(node, node, status.term(), Duration.ZERO)
         : admin.transferLeadership(node, timeout);
   }

@@ -39,7 +39,7 @@ abstract class LeaderReplacement extends ClientCommand {
 
   /** Returns whether the cluster is in consensus mode or has automatic failover. */
   static boolean electsLeader(ClusterStatus status) {
-    return status.replication().map(ClusterStatus.Replication::autoFailover).orElse(true);
+    return status.writeQuorum().map(ClusterStatus.WriteQuorum::autoFailover).orElse(true);
   }
 
   @Override
@@ -65,11 +65,11 @@ abstract class LeaderReplacement extends ClientCommand {
   }
 
   private void planTransfer(ClusterStatus status, String target) {
-    var from = status.leader();
+    var from = status.leader().orElse("");
     var name = target.isEmpty() ? status.successors().stream().findFirst().orElse("") : target;
     var to =
         status.nodes().stream()
-            .filter(member -> member.id().equals(name) || member.nodeId().equals(name))
+            .filter(member -> member.name().equals(name) || member.id().equals(name))
             .filter(member -> member.voter() && member.reachable())
             .findFirst()
             .orElseThrow(
@@ -78,7 +78,7 @@ abstract class LeaderReplacement extends ClientCommand {
                         target.isEmpty()
                             ? "no other voter can become the leader"
                             : target + " is not a reachable voter"))
-            .id();
+            .name();
     var plan =
         to.equals(from)
             ? to + " is already the leader"

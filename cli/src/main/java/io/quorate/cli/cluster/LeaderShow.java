@@ -6,6 +6,7 @@ import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import io.quorate.text.Terms;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate leader show}. */
@@ -21,21 +22,21 @@ final class LeaderShow extends ClientCommand {
     var status = client.admin().status();
     var last =
         client.admin().elections(1).stream()
-            .filter(election -> election.to().equals(status.leader()))
+            .filter(election -> status.isLeader(election.to()))
             .findFirst();
     if (output().json()) {
       output()
           .document(
               Json.fields()
-                  .add("leader", Names.orNull(status.leader()))
-                  .add(
-                      "previous",
-                      last.map(Election::from).filter(name -> !name.isEmpty()).orElse(null))
+                  .add("leader", status.leader())
+                  .add("previous", last.flatMap(Election::from))
                   .add("term", status.term())
                   .add(
-                      "took_ms", last.map(Election::electedMs).filter(ms -> ms >= 0).orElse(null)));
+                      "took_ms",
+                      last.flatMap(election -> election.timing().elected())
+                          .map(Duration::toMillis)));
     } else {
-      output().line(Names.orNone(status.leader()) + ", " + Terms.format(status.term()));
+      output().line(status.leader().orElse("none") + ", " + Terms.format(status.term()));
     }
     return status.leader().isEmpty() ? ExitCode.UNHEALTHY : ExitCode.OK;
   }

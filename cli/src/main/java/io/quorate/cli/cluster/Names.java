@@ -4,9 +4,7 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Formats node names and roles for output. The client library uses an empty name to mean no node.
- */
+/** Formats node names and roles for output. An empty name means no node. */
 final class Names {
   private Names() {}
 
@@ -19,11 +17,11 @@ final class Names {
    * mode.
    */
   static String role(ClusterStatus cluster, NodeStatus node) {
-    if (cluster.mode().equals("consensus")) return node.role();
+    if (cluster.mode() == ClusterStatus.Mode.CONSENSUS) return node.role().toString();
     return switch (node.role()) {
-      case "leader" -> "primary";
-      case "learner" -> "replica";
-      default -> node.role();
+      case LEADER -> "primary";
+      case LEARNER -> "replica";
+      default -> node.role().toString();
     };
   }
 

@@ -23,14 +23,14 @@ final class NodeList extends ClientCommand {
     for (var node : status.nodes()) {
       var role = Names.role(status, node);
       table.row(
-          node.id(),
+          node.name(),
           node.address(),
           role,
           node.voter() ? "yes" : "no",
           node.reachable() ? "yes" : "no");
       json.add(
           Json.fields()
-              .add("id", node.id())
+              .add("id", node.name())
               .add("address", node.address())
               .add("role", role)
               .add("voter", node.voter())

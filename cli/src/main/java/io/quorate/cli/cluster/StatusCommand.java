@@ -24,11 +24,18 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  quorate status",
+      "  quorate status --check",
       "  quorate status --watch",
       "  quorate status -o json"
     })
 public final class StatusCommand extends ClientCommand {
   private static final String CLEAR = "\u001b[H\u001b[2J";
+
+  @Option(
+      names = "--check",
+      description =
+          "Also exits with 3 if any node is unreachable or in a state other than running.")
+  private boolean check;
 
   @Option(names = "--watch", description = "Refreshes the status until interrupted.")
   private boolean watch;
@@ -54,7 +61,8 @@ public final class StatusCommand extends ClientCommand {
     try {
       var status = client.admin().statusFromAllEndpoints();
       print(status);
-      return status.writable() ? ExitCode.OK : ExitCode.UNHEALTHY;
+      var passed = check ? status.health().healthy() : status.writable();
+      return passed ? ExitCode.OK : ExitCode.UNHEALTHY;
     } catch (QuorateException e) {
       throw CommandFailure.of(ExitCode.UNHEALTHY, e);
     }

@@ -2,9 +2,10 @@ package io.quorate.cli.cluster;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.ReplicaState;
 import io.quorate.json.Json;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
+import java.time.Instant;
 
 /**
  * Converts the cluster status to JSON. Scripts depend on the field names, so fields may be added
@@ -14,40 +15,42 @@ final class StatusJson {
   private StatusJson() {}
 
   static Json.Fields of(ClusterStatus status) {
+    var health = status.health();
     return Json.fields()
         .add("cluster", status.cluster())
         .add("mode", status.mode())
         .add("epoch", status.epoch())
         .add("term", status.term())
-        .add("leader", Names.orNull(status.leader()))
+        .add("leader", status.leader())
         .add("commit_index", status.commitIndex())
-        .add("failure_tolerance", status.failureTolerance())
-        .add("writable", status.writable())
-        .add("reason", status.reason())
+        .add("failure_tolerance", health.failureTolerance())
+        .add("writable", health.writable())
+        .add("healthy", health.healthy())
+        .add("reason", health.reason().orElse(""))
         .add("successors", status.successors())
-        .add("warnings", status.warnings())
+        .add("warnings", health.warnings())
         .add("group_id", status.groupId())
-        .add("replication", status.replication().map(StatusJson::replication).orElse(null))
-        .add("at_risk", status.atRisk().map(StatusJson::atRisk).orElse(null))
-        .add("backup", status.backup().map(StatusJson::backup).orElse(null))
+        .add("replication", status.writeQuorum().map(StatusJson::writeQuorum))
+        .add("at_risk", health.atRisk().map(StatusJson::atRisk))
+        .add("backup", status.backup().map(StatusJson::backup))
         .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList());
   }
 
-  private static Json.Fields replication(ClusterStatus.Replication replication) {
+  private static Json.Fields writeQuorum(ClusterStatus.WriteQuorum quorum) {
     return Json.fields()
-        .add("mode", replication.mode())
-        .add("sync_quorum", replication.syncQuorum())
-        .add("members", replication.members())
-        .add("wanted", replication.wanted())
-        .add("auto_failover", replication.autoFailover());
+        .add("mode", quorum.mode())
+        .add("sync_quorum", quorum.syncQuorum())
+        .add("members", quorum.members())
+        .add("wanted", quorum.desiredMembers())
+        .add("auto_failover", quorum.autoFailover());
   }
 
   private static Json.Fields backup(ClusterStatus.Backup backup) {
     return Json.fields()
         .add("repository", backup.repository())
         .add("interval_ms", backup.interval().toMillis())
-        .add("latest_id", Names.orNull(backup.latestId()))
-        .add("age_ms", backup.age().map(Duration::toMillis).orElse(null))
+        .add("latest_id", backup.latestId())
+        .add("age_ms", backup.age().map(Duration::toMillis))
         .add("failures", backup.failures());
   }
 
@@ -55,54 +58,54 @@ final class StatusJson {
     return Json.fields()
         .add("operations", risk.operations())
         .add("bytes", risk.bytes())
-        .add("age_ms", nullIfUnknown(risk.ageMs()));
+        .add("age_ms", risk.age().map(Duration::toMillis));
   }
 
   private static Json.Fields node(ClusterStatus cluster, NodeStatus node) {
+    var raft = node.raft();
+    var storage = node.storage();
+    var progress = node.progress();
+    var traffic = node.traffic();
     return Json.fields()
-        .add("id", node.id())
+        .add("id", node.name())
         .add("address", node.address())
         .add("role", Names.role(cluster, node))
         .add("voter", node.voter())
         .add("state", node.state())
         .add("reachable", node.reachable())
-        .add("term", node.term())
-        .add("applied_index", node.appliedIndex())
-        .add("durable_index", node.durableIndex())
-        .add("lag_entries", nullIfUnknown(node.lagEntries()))
-        .add("lag_operations", nullIfUnknown(node.lagOperations()))
-        .add("lag_bytes", nullIfUnknown(node.lagBytes()))
-        .add("lag_ms", nullIfUnknown(node.lagMs()))
-        .add("version", node.version())
-        .add("reason", node.reason())
-        .add("node_id", node.nodeId())
-        .add("raft", node.raft())
-        .add("http", node.http())
-        .add("leader", Names.orNull(node.leader()))
-        .add("leader_ready", node.leaderReady())
-        .add("commit_index", node.commitIndex())
-        .add("digest", node.digest())
-        .add("digest_index", node.digestIndex())
-        .add("operations", node.operations())
-        .add("keys", node.keys())
-        .add("log_start_index", node.logStartIndex())
-        .add("log_bytes", node.logBytes())
-        .add("log_bytes_received", node.logBytesReceived())
-        .add("bytes_received", node.bytesReceived())
-        .add("full_syncs", node.fullSyncs())
-        .add("time_ms", node.timeMs())
-        .add(
-            "clock_offset_ms",
-            node.clockOffsetMs().isPresent() ? node.clockOffsetMs().getAsLong() : null)
-        .add("replica_state", node.replicaState())
-        .add("last_heard_ms", nullIfUnknown(node.lastHeardMs()))
-        .add("catch_up_ms", nullIfUnknown(node.catchUpMs()))
-        .add("log_bytes_sent", nullIfUnknown(node.logBytesSent()))
-        .add("checkpoint_bytes", nullIfUnknown(node.checkpointBytes()))
-        .add("serves_reads", node.servesReads());
-  }
-
-  private static @Nullable Long nullIfUnknown(long measured) {
-    return measured < 0 ? null : measured;
+        .add("term", raft.term())
+        .add("applied_index", raft.appliedIndex())
+        .add("durable_index", storage.durableIndex())
+        .add("lag_entries", progress.lag().entries())
+        .add("lag_operations", progress.lag().operations())
+        .add("lag_bytes", progress.lag().bytes())
+        .add("lag_ms", progress.lag().time().map(Duration::toMillis))
+        .add("version", node.version().orElse(""))
+        .add("reason", node.reason().orElse(""))
+        .add("node_id", node.id())
+        .add("raft", node.addresses().raft().orElse(""))
+        .add("http", node.addresses().http().orElse(""))
+        .add("region", node.region())
+        .add("leader", raft.leader())
+        .add("leader_ready", raft.leaderReady())
+        .add("commit_index", raft.commitIndex())
+        .add("digest", storage.digest().map(NodeStatus.Digest::root).orElse(""))
+        .add("digest_index", storage.digest().map(NodeStatus.Digest::index).orElse(0L))
+        .add("operations", storage.operations())
+        .add("keys", storage.keys())
+        .add("data_bytes", storage.bytes())
+        .add("log_start_index", raft.logStartIndex())
+        .add("log_bytes", raft.logBytes())
+        .add("log_bytes_received", traffic.logBytesReceived())
+        .add("bytes_received", traffic.checkpointBytesReceived())
+        .add("full_syncs", traffic.fullSyncs())
+        .add("time_ms", storage.clusterTime().map(Instant::toEpochMilli).orElse(0L))
+        .add("clock_offset_ms", node.clockOffset().map(Duration::toMillis))
+        .add("replica_state", progress.state() == ReplicaState.UNKNOWN ? "" : progress.state())
+        .add("last_heard_ms", progress.lastContact().map(Instant::toEpochMilli))
+        .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
+        .add("log_bytes_sent", traffic.logBytesSent())
+        .add("checkpoint_bytes", traffic.lastCheckpointBytes())
+        .add("serves_reads", progress.servesReads());
   }
 }

@@ -2,10 +2,16 @@ package io.quorate.cli.cluster;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.ReplicationLag;
+import io.quorate.client.ReplicationMode;
 import io.quorate.harness.text.Table;
 import io.quorate.text.Terms;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
 
 /**
  * Formats the cluster status as text: a health summary, followed by the nodes as a tree with the
@@ -15,13 +21,15 @@ import java.util.List;
  * cluster quorate   consensus, term 3, leader n1, commit 1042
  * writable, 1 more voter may fail
  *
- * NODE   ROLE      STATE    ADDRESS         TERM  APPLIED  DURABLE  LAG        VERSION
- * n1     leader    running  127.0.0.1:7400  3     1042     1040     -          0.1.0
- * ├─ n2  follower  running  127.0.0.1:7410  3     1042     1038     0          0.1.0
- * └─ n4  learner   syncing  127.0.0.1:7430  3     900      880      142, 38ms  0.1.0
+ * NODE   ROLE      STATE    ADDRESS         TERM  APPLIED  LAG        DATA     VERSION
+ * n1     leader    running  127.0.0.1:7400  3     1042     -          1.5 MiB  0.1.0
+ * ├─ n2  follower  running  127.0.0.1:7410  3     1042     0          1.5 MiB  0.1.0
+ * └─ n4  learner   syncing  127.0.0.1:7430  3     900      142, 38ms  1.2 MiB  0.1.0
  * </pre>
  */
 final class StatusTable {
+  private static final int REGION_COLUMN = 4;
+
   private StatusTable() {}
 
   static String of(ClusterStatus status) {
@@ -30,8 +38,8 @@ final class StatusTable {
             status.cluster(),
             mode(status),
             Terms.format(status.term()),
-            status.mode().equals("consensus") ? "leader" : "primary",
-            Names.orNone(status.leader()),
+            status.mode() == ClusterStatus.Mode.CONSENSUS ? "leader" : "primary",
+            status.leader().orElse("none"),
             status.commitIndex(),
             health(status),
             nodes(status),
@@ -40,27 +48,27 @@ final class StatusTable {
 
   private static String mode(ClusterStatus status) {
     return status
-        .replication()
+        .writeQuorum()
         .map(
-            replication ->
+            quorum ->
                 "primary-replica "
-                    + replication.mode()
-                    + (replication.autoFailover() ? ", automatic failover" : ""))
-        .orElse(status.mode());
+                    + quorum.mode()
+                    + (quorum.autoFailover() ? ", automatic failover" : ""))
+        .orElse(status.mode().toString());
   }
 
   private static String health(ClusterStatus status) {
-    if (!status.writable()) return "NOT WRITABLE: " + status.reason();
-    var manualFailover = status.replication().filter(replication -> !replication.autoFailover());
+    if (!status.writable()) return "NOT WRITABLE: " + status.health().reason().orElse("");
+    var manualFailover = status.writeQuorum().filter(quorum -> !quorum.autoFailover());
     if (manualFailover.isPresent()) return writeQuorum(manualFailover.get());
     return tolerance(status) + syncQuorum(status) + successor(status);
   }
 
   private static String syncQuorum(ClusterStatus status) {
     return status
-        .replication()
-        .filter(replication -> replication.mode().equals("sync"))
-        .map(replication -> "; every write on %d members".formatted(replication.members()))
+        .writeQuorum()
+        .filter(quorum -> quorum.mode() == ReplicationMode.SYNC)
+        .map(quorum -> "; every write on %d members".formatted(quorum.members()))
         .orElse("");
   }
 
@@ -71,45 +79,53 @@ final class StatusTable {
   }
 
   private static String tolerance(ClusterStatus status) {
-    return switch (status.failureTolerance()) {
+    return switch (status.health().failureTolerance()) {
       case 0 ->
           status.nodes().stream().filter(NodeStatus::voter).count() < 3
               ? "writable, but failover requires three voters"
               : "writable, but no further voter may fail";
       case 1 -> "writable, 1 more voter may fail";
-      default -> "writable, %d more voters may fail".formatted(status.failureTolerance());
+      default -> "writable, %d more voters may fail".formatted(status.health().failureTolerance());
     };
   }
 
-  private static String writeQuorum(ClusterStatus.Replication replication) {
-    return replication.members() == 1
+  private static String writeQuorum(ClusterStatus.WriteQuorum quorum) {
+    return quorum.members() == 1
         ? "writable, on the primary alone"
-            + (replication.wanted() > 1
+            + (quorum.desiredMembers() > 1
                 ? "; once the replicas have caught up, each write waits for %d members"
-                    .formatted(replication.wanted())
+                    .formatted(quorum.desiredMembers())
                 : "; unreplicated writes are lost if the primary fails")
-        : "writable, every write on %d members".formatted(replication.members());
+        : "writable, every write on %d members".formatted(quorum.members());
   }
 
   private static Table nodes(ClusterStatus status) {
-    var table =
-        new Table(
-            "NODE", "ROLE", "STATE", "ADDRESS", "TERM", "APPLIED", "DURABLE", "LAG", "VERSION");
     var sorted = sorted(status);
-    var hasLeader = !status.leader().isEmpty();
+    var hasRegions = sorted.stream().anyMatch(node -> node.region().isPresent());
+    var heading =
+        new ArrayList<>(
+            List.of(
+                "NODE", "ROLE", "STATE", "ADDRESS", "TERM", "APPLIED", "LAG", "DATA", "VERSION"));
+    if (hasRegions) heading.add(REGION_COLUMN, "REGION");
+    var table = new Table(heading.toArray(String[]::new));
     for (var node : sorted) {
-      var isLeader = node.id().equals(status.leader());
+      var isLeader = status.isLeader(node.name());
       var branch = node.equals(sorted.getLast()) ? "└─ " : "├─ ";
-      table.row(
-          hasLeader && !isLeader ? branch + node.id() : node.id(),
-          Names.role(status, node),
-          node.reachable() ? node.state() : "unreachable",
-          node.address(),
-          Terms.formatCell(node.term()),
-          node.appliedIndex(),
-          node.durableIndex(),
-          isLeader ? "-" : lag(node),
-          node.version());
+      var reachable = node.reachable();
+      var row =
+          new ArrayList<Object>(
+              List.of(
+                  status.leader().isPresent() && !isLeader ? branch + node.name() : node.name(),
+                  reachable ? Names.role(status, node) : "-",
+                  reachable ? node.state() : NodeStatus.State.UNREACHABLE,
+                  node.address(),
+                  reachable ? Terms.formatCell(node.raft().term()) : "-",
+                  reachable ? node.raft().appliedIndex() : "-",
+                  reachable && !isLeader ? lag(node.progress().lag()) : "-",
+                  reachable ? size(node.storage().bytes()) : "-",
+                  node.version().orElse("-")));
+      if (hasRegions) row.add(REGION_COLUMN, node.region().orElse("-"));
+      table.row(row.toArray());
     }
     return table;
   }
@@ -118,15 +134,27 @@ final class StatusTable {
   private static List<NodeStatus> sorted(ClusterStatus status) {
     return status.nodes().stream()
         .sorted(
-            Comparator.comparing((NodeStatus node) -> !node.id().equals(status.leader()))
+            Comparator.comparing((NodeStatus node) -> !status.isLeader(node.name()))
                 .thenComparing(node -> !node.voter())
-                .thenComparing(NodeStatus::id))
+                .thenComparing(NodeStatus::name))
         .toList();
   }
 
-  private static String lag(NodeStatus node) {
-    if (!node.reachable() || node.lagEntries() < 0) return "?";
-    return node.lagEntries() + (node.lagMs() > 0 ? ", " + node.lagMs() + "ms" : "");
+  private static String lag(ReplicationLag lag) {
+    if (lag.entries().isEmpty()) return "?";
+    return lag.entries().getAsLong()
+        + lag.time()
+            .filter(Duration::isPositive)
+            .map(time -> ", " + time.toMillis() + "ms")
+            .orElse("");
+  }
+
+  private static String size(OptionalLong bytes) {
+    if (bytes.isEmpty()) return "-";
+    var mebibytes = bytes.getAsLong() / 1048576.0;
+    return mebibytes < 1024
+        ? String.format(Locale.ROOT, "%.1f MiB", mebibytes)
+        : String.format(Locale.ROOT, "%.1f GiB", mebibytes / 1024);
   }
 
   private static String atRisk(String leader, ClusterStatus.AtRisk risk) {
@@ -139,7 +167,7 @@ final class StatusTable {
             leader,
             risk.operations(),
             risk.bytes(),
-            risk.ageMs() < 0 ? "" : ", for up to " + risk.ageMs() + " ms");
+            risk.age().map(age -> ", for up to " + age.toMillis() + " ms").orElse(""));
   }
 
   private static String backup(ClusterStatus.Backup backup) {
@@ -149,18 +177,23 @@ final class StatusTable {
             age ->
                 "latest backup: %s in %s, %dh%02dm old"
                     .formatted(
-                        backup.latestId(), backup.repository(), age.toHours(), age.toMinutesPart()))
+                        backup.latestId().orElse(""),
+                        backup.repository(),
+                        age.toHours(),
+                        age.toMinutesPart()))
         .orElse("latest backup: none found yet in " + backup.repository());
   }
 
   private static String reasons(ClusterStatus status) {
     var text = new StringBuilder();
-    status.atRisk().ifPresent(risk -> text.append(atRisk(status.leader(), risk)));
+    status
+        .health()
+        .atRisk()
+        .ifPresent(risk -> text.append(atRisk(status.leader().orElse("the leader"), risk)));
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
-    status.warnings().forEach(warning -> text.append(warning).append('\n'));
+    status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {
-      if (!node.reason().isEmpty())
-        text.append(node.id()).append(": ").append(node.reason()).append('\n');
+      node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));
     }
     return text.isEmpty() ? "" : "\n" + text;
   }

@@ -86,7 +86,7 @@ final class KvVerify extends ClientCommand {
             .timeout(root().timeout())
             .consistency(consistency.toClient())
             .build();
-    return new NodeReader(node.id(), client, window);
+    return new NodeReader(node.name(), client, window);
   }
 
   private long compare(Pairs pairs, List<NodeReader> nodes)

@@ -23,22 +23,24 @@ final class RecoverVerify extends ClientCommand {
   protected int run(QuorateClient client) {
     var status = client.admin().status();
     var missing = missing(status);
-    var healthy = status.writable() && missing.isEmpty();
+    var healthy = status.health().healthy();
     if (output().json()) {
       output()
           .document(
               Json.fields()
                   .add("writable", status.writable())
                   .add("epoch", status.epoch())
-                  .add("leader", status.leader())
+                  .add("leader", status.leader().orElse(""))
                   .add("missing", missing));
     } else {
       output()
           .line(
               (status.writable()
                       ? "%s is the leader in epoch %d and accepts writes."
-                          .formatted(status.leader(), status.epoch())
-                      : "The cluster does not accept writes: " + status.reason() + ".")
+                          .formatted(status.leader().orElse(""), status.epoch())
+                      : "The cluster does not accept writes: "
+                          + status.health().reason().orElse("")
+                          + ".")
                   + (missing.isEmpty()
                       ? " All members are running."
                       : " Missing members: " + String.join(", ", missing) + "."));
@@ -48,8 +50,8 @@ final class RecoverVerify extends ClientCommand {
 
   private static List<String> missing(ClusterStatus status) {
     return status.nodes().stream()
-        .filter(node -> !node.reachable() || !node.state().equals("running"))
-        .map(NodeStatus::id)
+        .filter(node -> !node.reachable() || node.state() != NodeStatus.State.RUNNING)
+        .map(NodeStatus::name)
         .sorted()
         .collect(Collectors.toList());
   }

@@ -2,10 +2,10 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import java.time.Instant;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate replication stats}. */
@@ -16,21 +16,18 @@ import picocli.CommandLine.Command;
 final class ReplicationStats extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
-    var replication = new Replication(client.admin().statusFromAllEndpoints());
-    var sent =
-        replication.replicas().stream().mapToLong(node -> Math.max(0, node.logBytesSent())).sum();
+    var replication = client.admin().statusFromAllEndpoints().replication();
+    var primary = replication.primary();
     var stats =
         Json.fields()
             .add("role", "primary")
-            .add("bytes_sent", sent)
-            .add(
-                "bytes_received",
-                replication.primary().map(NodeStatus::logBytesReceived).orElse(null))
-            .add("last_sync", Values.seconds(replication.max(NodeStatus::lastHeardMs).orElse(-1)))
-            .add("operations_pending", Values.orNull(replication.max(NodeStatus::lagOperations)))
-            .add("snapshot_size", Values.orNull(replication.max(NodeStatus::checkpointBytes)))
-            .add("connected_replicas", replication.connected())
-            .add("current_offset", replication.primary().map(NodeStatus::operations).orElse(null));
+            .add("bytes_sent", replication.stats().bytesSent())
+            .add("bytes_received", primary.map(node -> node.traffic().logBytesReceived()))
+            .add("last_sync", replication.stats().lastContact().map(Instant::getEpochSecond))
+            .add("operations_pending", replication.stats().operationsPending())
+            .add("snapshot_size", replication.stats().snapshotBytes())
+            .add("connected_replicas", replication.connectedReplicas())
+            .add("current_offset", primary.map(node -> node.storage().operations()));
     if (output().json()) {
       output().document(stats);
     } else {
@@ -38,6 +35,6 @@ final class ReplicationStats extends ClientCommand {
       stats.asMap().forEach((name, value) -> table.row(name, value == null ? "?" : value));
       output().text(table.toString());
     }
-    return replication.primary().isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;
+    return primary.isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate replication status}. */
@@ -18,37 +19,38 @@ import picocli.CommandLine.Command;
 final class ReplicationStatus extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
-    var replication = new Replication(client.admin().statusFromAllEndpoints());
+    var cluster = client.admin().statusFromAllEndpoints();
+    var replication = cluster.replication();
     var primary = replication.primary();
-    var lag = replication.max(NodeStatus::lagMs);
+    var reason = cluster.health().reason().orElse("");
     if (output().json()) {
       output()
           .document(
               Json.fields()
                   .add("enabled", !replication.replicas().isEmpty())
-                  .add("mode", replication.cluster().mode())
+                  .add("mode", cluster.mode())
                   .add("role", "primary")
-                  .add("primary", primary.map(NodeStatus::id).orElse(null))
-                  .add("primary_address", primary.map(NodeStatus::address).orElse(null))
+                  .add("primary", primary.map(NodeStatus::name))
+                  .add("primary_address", primary.map(NodeStatus::address))
                   .add("replicas", replication.replicas().size())
-                  .add("connected_replicas", replication.connected())
-                  .add("replication_lag_ms", Values.orNull(lag))
-                  .add("current_offset", primary.map(NodeStatus::operations).orElse(null))
-                  .add("writable", replication.cluster().writable())
-                  .add("reason", replication.cluster().reason()));
+                  .add("connected_replicas", replication.connectedReplicas())
+                  .add("replication_lag_ms", replication.maxLag().map(Duration::toMillis))
+                  .add("current_offset", primary.map(node -> node.storage().operations()))
+                  .add("writable", cluster.writable())
+                  .add("reason", reason));
     } else {
       output()
           .line(
               primary
-                  .map(node -> "primary %s at %s".formatted(node.id(), node.address()))
-                  .orElse("NO PRIMARY: " + replication.cluster().reason()));
+                  .map(node -> "primary %s at %s".formatted(node.name(), node.address()))
+                  .orElse("NO PRIMARY: " + reason));
       output()
           .line(
               "%d of %d replicas connected, largest lag %s"
                   .formatted(
-                      replication.connected(),
+                      replication.connectedReplicas(),
                       replication.replicas().size(),
-                      Values.time(lag.orElse(-1))));
+                      ReplicationReplicas.format(replication.maxLag())));
     }
     return primary.isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;
   }

@@ -37,6 +37,24 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void statusShowsDataSizesAndOnlyConfiguredRegions() {
+    var out = runOk("status").out();
+    assertTrue(out.matches("(?s).*ADDRESS +TERM +APPLIED +LAG +DATA .* 1[.]5 MiB .*"), out);
+    cluster.admin().setRegion("eu-west");
+    out = runOk("status").out();
+    assertTrue(out.matches("(?s).*ADDRESS +REGION +TERM.* eu-west .*"), out);
+  }
+
+  @Test
+  void anUnreachableNodeFailsOnlyWithTheCheckOption() {
+    runOk("status", "--check");
+    cluster.admin().disconnect("n2");
+    var out = runOk("status").out();
+    assertTrue(out.matches("(?s).*n2  - +unreachable +\\S+ +- +- +- +- .*"), out);
+    assertEquals(ExitCode.UNHEALTHY, cluster.run("status", "--check").code());
+  }
+
+  @Test
   void statusJsonHasTheDocumentedFields() {
     var status = JsonDocument.of(runOk("status", "-o", "json").out());
     var cluster = "cluster mode epoch term leader commit_index failure_tolerance writable nodes";

@@ -27,7 +27,6 @@ import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -117,23 +116,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
         .query(ClusterGrpc.getElectionsMethod(), request, timeout)
         .getElectionsList()
         .stream()
-        .map(
-            election ->
-                new Election(
-                    Instant.ofEpochMilli(election.getTimeMs()),
-                    election.getTerm(),
-                    election.getFrom(),
-                    election.getTo(),
-                    election.getTrigger(),
-                    election.getCause(),
-                    election.getDetectedMs(),
-                    election.getElectedMs(),
-                    election.getUnavailableMs(),
-                    election.getKind(),
-                    election.getVotes(),
-                    election.getInheritedEntries(),
-                    election.getUnknownEntries(),
-                    election.getReported()))
+        .map(DecodeStatus::election)
         .toList();
   }
 
@@ -206,7 +189,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   private ResyncStatus resync(String node, boolean begin) {
     var address =
         status().nodes().stream()
-            .filter(member -> member.id().equals(node) || member.nodeId().equals(node))
+            .filter(member -> member.name().equals(node) || member.id().equals(node))
             .map(NodeStatus::address)
             .findFirst()
             .orElseThrow(
@@ -228,7 +211,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
     planRestore(backup); // fail before any node copies data
     var nodes =
         status().nodes().stream()
-            .filter(node -> node.reachable() && !node.role().equals("witness"))
+            .filter(node -> node.reachable() && node.role() != NodeStatus.Role.WITNESS)
             .toList();
     return new InPlaceRestore(unary, timeout, backup).run(nodes, progress);
   }

@@ -53,7 +53,7 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
             .setRepository(backup.repository())
             .setBackup(backup.id());
     var copies = new TreeMap<String, ResyncStatus>();
-    nodes.forEach(node -> copies.put(node.id(), sendResync(node, begin)));
+    nodes.forEach(node -> copies.put(node.name(), sendResync(node, begin)));
     progress.accept(Map.copyOf(copies));
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
@@ -66,7 +66,7 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
       }
       for (var node : nodes) { // poll finished nodes too, or they discard their copy
         copies.computeIfPresent(
-            node.id(),
+            node.name(),
             (id, last) -> {
               if (last.state() == ResyncStatus.State.FAILED) {
                 return last;

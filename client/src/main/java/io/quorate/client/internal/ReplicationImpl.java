@@ -1,9 +1,9 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.DataLoss;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateException;
-import io.quorate.client.Replica;
 import io.quorate.client.Replication;
 import io.quorate.client.ReplicationSettings;
 import io.quorate.client.ReplicationStats;
@@ -43,17 +43,20 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
 
   @Override
   public ReplicationStatus status() {
-    return fetchStatus().status();
+    var request =
+        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+    return DecodeStatus.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout))
+        .replication();
   }
 
   @Override
   public ReplicationStats stats() {
-    return fetchStatus().stats();
+    return status().stats();
   }
 
   @Override
-  public List<Replica> replicas() {
-    return fetchStatus().replicas();
+  public List<NodeStatus> replicas() {
+    return status().replicas();
   }
 
   @Override
@@ -116,7 +119,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
 
   /** Returns the rollbacks of all reachable nodes, newest first. */
   private List<RollbackFiles> listRollbacks() {
-    var nodes = fetchStatus().replicas().stream().map(Replica::address);
+    var nodes = status().replicas().stream().map(NodeStatus::address);
     var addresses = Stream.concat(unary.addresses().stream(), nodes).distinct().toList();
     var found = new TreeMap<String, RollbackFiles>();
     QuorateException last = null;
@@ -186,11 +189,5 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
           "replication interval must be a non-negative number of whole seconds; found " + interval);
     }
     return Math.toIntExact(interval.toSeconds());
-  }
-
-  private DecodeReplication fetchStatus() {
-    var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
-    return new DecodeReplication(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.harness.drill;
 
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,18 +25,19 @@ final class ClusterHealth {
    */
   static Optional<String> problem(ClusterStatus status) {
     if (!status.writable())
-      return Optional.of("the cluster does not accept writes: " + status.reason());
+      return Optional.of(
+          "the cluster does not accept writes: " + status.health().reason().orElse(""));
     var members = DrillContext.members(status);
     for (var node : status.nodes()) {
-      if (!members.contains(node.id())) continue;
-      if (!node.reachable()) return Optional.of(node.id() + " is unreachable");
-      if (!node.state().equals("running")) {
-        var reason = node.reason().isEmpty() ? "" : " (" + node.reason() + ")";
-        return Optional.of(node.id() + " is " + node.state() + reason);
+      if (!members.contains(node.name())) continue;
+      if (!node.reachable()) return Optional.of(node.name() + " is unreachable");
+      if (node.state() != NodeStatus.State.RUNNING) {
+        var reason = node.reason().map(text -> " (" + text + ")").orElse("");
+        return Optional.of(node.name() + " is " + node.state() + reason);
       }
     }
     var tolerance =
-        DrillContext.hasPrimary(status) ? members.size() - 1 : status.failureTolerance();
+        DrillContext.hasPrimary(status) ? members.size() - 1 : status.health().failureTolerance();
     return tolerance < 1
         ? Optional.of(
             "the cluster cannot tolerate a node failure (members: " + members.size() + ")")

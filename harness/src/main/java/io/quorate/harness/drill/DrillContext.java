@@ -29,13 +29,13 @@ public record DrillContext(
     Random random) {
 
   String leader() {
-    return status.leader();
+    return status.leader().orElse("");
   }
 
   /** Returns the members other than the leader, in random order. */
   List<String> followers() {
     var followers = new ArrayList<>(members(status));
-    followers.remove(status.leader());
+    status.leader().ifPresent(followers::remove);
     Collections.shuffle(followers, random);
     return followers;
   }
@@ -63,7 +63,7 @@ public record DrillContext(
   }
 
   static boolean hasPrimary(ClusterStatus status) {
-    return status.mode().startsWith("primary-replica") && voters(status).size() == 1;
+    return status.mode() == ClusterStatus.Mode.PRIMARY_REPLICA && voters(status).size() == 1;
   }
 
   /**
@@ -72,11 +72,15 @@ public record DrillContext(
    */
   static List<String> members(ClusterStatus status) {
     return hasPrimary(status)
-        ? status.nodes().stream().map(NodeStatus::id).sorted().toList()
+        ? status.nodes().stream().map(NodeStatus::name).sorted().toList()
         : voters(status);
   }
 
   private static List<String> voters(ClusterStatus status) {
-    return status.nodes().stream().filter(NodeStatus::voter).map(NodeStatus::id).sorted().toList();
+    return status.nodes().stream()
+        .filter(NodeStatus::voter)
+        .map(NodeStatus::name)
+        .sorted()
+        .toList();
   }
 }

@@ -43,7 +43,10 @@ public record DrillReport(
    * reported.
    */
   Optional<Election> election() {
-    return elections.stream().max(Comparator.comparingLong(Election::unavailableMs));
+    return elections.stream()
+        .max(
+            Comparator.comparingLong(
+                election -> election.timing().unavailable().map(Duration::toMillis).orElse(-1L)));
   }
 
   /**
@@ -51,11 +54,11 @@ public record DrillReport(
    * not measure it.
    */
   Optional<Long> detectedMs() {
-    return election().map(Election::detectedMs).filter(ms -> ms >= 0);
+    return election().flatMap(election -> election.timing().detected()).map(Duration::toMillis);
   }
 
   Optional<Long> electedMs() {
-    return election().map(Election::electedMs).filter(ms -> ms >= 0);
+    return election().flatMap(election -> election.timing().elected()).map(Duration::toMillis);
   }
 
   Optional<Long> firstWriteMs() {

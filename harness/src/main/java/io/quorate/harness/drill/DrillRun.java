@@ -6,6 +6,7 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ReplicationMode;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import io.quorate.harness.HarnessException;
@@ -191,10 +192,8 @@ public final class DrillRun {
       Thread.sleep(LINGER);
       cleanup.run(loadEntry);
       load.readAll();
-      if (before
-          .replication()
-          .filter(replicationStatus -> replicationStatus.mode().equals("async"))
-          .isPresent()) replay();
+      if (before.writeQuorum().filter(quorum -> quorum.mode() == ReplicationMode.ASYNC).isPresent())
+        replay();
     } catch (QuorateException e) {
       errors.add(String.valueOf(e.getMessage()));
     } finally {
@@ -257,7 +256,7 @@ public final class DrillRun {
     }
     var cleanupEntry = cleanup.push("revert the fault on " + fault.node(), fault::undo);
     cleanup.runIfOpen(fault::prepare);
-    var wasLeader = admin().status().leader().equals(fault.node());
+    var wasLeader = admin().status().isLeader(fault.node());
     config
         .progress()
         .accept("injecting a fault on " + fault.node() + (wasLeader ? " (leader)" : ""));

@@ -2,6 +2,7 @@ package io.quorate.harness.drill;
 
 import io.quorate.client.Election;
 import io.quorate.json.Json;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -81,12 +82,12 @@ public final class ReportJson {
     return Json.fields()
         .add("time", election.time().toString())
         .add("term", election.term())
-        .add("from", election.from().isEmpty() ? null : election.from())
+        .add("from", election.from())
         .add("to", election.to())
         .add("trigger", election.trigger())
         .add("cause", election.cause())
-        .add("detected_ms", election.detectedMs())
-        .add("elected_ms", election.electedMs())
-        .add("unavailable_ms", election.unavailableMs());
+        .add("detected_ms", election.timing().detected().map(Duration::toMillis).orElse(-1L))
+        .add("elected_ms", election.timing().elected().map(Duration::toMillis).orElse(-1L))
+        .add("unavailable_ms", election.timing().unavailable().map(Duration::toMillis).orElse(-1L));
   }
 }

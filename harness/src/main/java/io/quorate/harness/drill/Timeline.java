@@ -120,9 +120,10 @@ final class Timeline {
   private void elections(List<String> parts, Election election) {
     var ready = report.startTime().nanos(election.time());
     if (ready < from || ready > to) return;
-    if (election.unavailableMs() >= 0 && election.detectedMs() >= 0) {
-      var lastContact = ready - election.unavailableMs() * 1_000_000;
-      mark(parts, lastContact + election.detectedMs() * 1_000_000, "detected");
+    var timing = election.timing();
+    if (timing.unavailable().isPresent() && timing.detected().isPresent()) {
+      var lastContact = ready - timing.unavailable().get().toNanos();
+      mark(parts, lastContact + timing.detected().get().toNanos(), "detected");
     }
     mark(parts, ready, election.to() + " is leader");
   }

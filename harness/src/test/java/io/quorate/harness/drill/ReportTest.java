@@ -13,6 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,21 +32,14 @@ class ReportTest {
     history.read(Histories.PROBE, "p3", 3, 1_400, 1_410);
     var faults = List.of(new InjectedFault("n1", true, true, 1_000_000_000));
     var election =
-        new Election(
+        election(
             NOON.plusMillis(1_250),
-            7,
-            "n1",
-            "n2",
             "process_gone",
             "<it> is gone",
-            30,
-            40,
-            200,
-            "process_gone",
-            2,
-            0,
-            -1,
-            false);
+            new Election.Timing(
+                Optional.of(Duration.ofMillis(30)),
+                Optional.of(Duration.ofMillis(40)),
+                Optional.of(Duration.ofMillis(200))));
     return new DrillReport(
         Drill.LEADER_KILL,
         42,
@@ -142,12 +138,32 @@ class ReportTest {
     assertTrue(ReportFile.of(directory.resolve("a.json")).isPresent());
   }
 
+  private static Election election(
+      Instant time, String trigger, String cause, Election.Timing timing) {
+    var inFlight = new Election.InFlight(OptionalLong.empty(), OptionalLong.empty());
+    return new Election(
+        time,
+        7,
+        Optional.of("n1"),
+        "n2",
+        trigger,
+        cause,
+        Optional.empty(),
+        false,
+        OptionalInt.empty(),
+        timing,
+        inFlight);
+  }
+
   @Test
   void anUnmeasuredTimeIsNullAndNotMinusOne() {
     var base = report(5_000, List.of());
     var unmeasured =
-        new Election(
-            NOON, 7, "n1", "n2", "unknown", "not seen", -1, -1, -1, "unknown", 0, -1, -1, false);
+        election(
+            NOON,
+            "unknown",
+            "not seen",
+            new Election.Timing(Optional.empty(), Optional.empty(), Optional.empty()));
     var report =
         new DrillReport(
             base.drill(),

@@ -19,7 +19,7 @@ import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.ReadApi;
-import io.quorate.server.api.ReplicaStates;
+import io.quorate.server.api.ReplicaState;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.StateAccess;
@@ -226,7 +226,7 @@ public final class Metrics implements AutoCloseable {
               connected,
               now,
               _ -> true,
-              it -> ReplicaStates.isConnected(it.getReplicaState()) ? 1 : 0);
+              it -> ReplicaState.of(it.getReplicaState()).isConnected() ? 1 : 0);
         };
     counter(
         "quorate.replication.sent.bytes",

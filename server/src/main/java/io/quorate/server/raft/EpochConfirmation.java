@@ -13,9 +13,6 @@ import java.util.stream.Collectors;
  * docs/design/037-epoch-confirmation-after-a-restart.md.
  */
 public final class EpochConfirmation {
-  /** The state that the cluster status shows for a primary that is waiting for confirmation. */
-  public static final String STATE = "unconfirmed";
-
   private EpochConfirmation() {}
 
   /**

@@ -157,7 +157,10 @@ public final class ClusterManager implements AutoCloseable {
             ports.replica(),
             drain::isDraining,
             reconciler::pendingReasons,
-            ports.details());
+            ports
+                .details()
+                .andThen(
+                    status -> status.addAllWaitingReplacements(joinService.waitingReplacements())));
     api =
         new ClusterAdmin(
             replicator,

@@ -1,11 +1,14 @@
 package io.quorate.server.cluster.election;
 
+import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.server.cluster.failover.ProbeResult;
 import io.quorate.server.cluster.stall.Stall;
+import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Membership;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The explanation of a leader change, derived from what the nodes observed.
@@ -43,10 +46,29 @@ record ElectionCause(String trigger, String kind, String cause) {
       Membership membership) {}
 
   /**
-   * Returns the cause of a leader change that resulted from a promotion, which starts a new epoch.
+   * Returns the cause of the first leader change of an epoch: a restore, a mode change or a
+   * promotion.
+   *
+   * @param history the history of that epoch, or null if it is not available
    */
-  static ElectionCause promotion(long epoch) {
-    return new ElectionCause("promotion", "asked", "promoted to primary, starting epoch " + epoch);
+  static ElectionCause newEpoch(long epoch, @Nullable EpochHistory history) {
+    String suffix = ", starting epoch " + epoch;
+    if (history != null && history.restored()) {
+      return new ElectionCause("restore", "asked", "restored from a backup" + suffix);
+    }
+    if (history != null && !history.before().isEmpty()) {
+      String mode = describeMode(history.founding());
+      if (!mode.equals(describeMode(history.before().getLast()))) {
+        return new ElectionCause("mode_change", "asked", "mode changed to " + mode + suffix);
+      }
+    }
+    return new ElectionCause("promotion", "asked", "promoted to primary" + suffix);
+  }
+
+  private static String describeMode(ReplicaSet set) {
+    return set.mode()
+        + (set.mode().equals("sync") ? " (quorum " + set.syncQuorum() + ")" : "")
+        + (set.elected() && !set.mode().equals("consensus") ? " with automatic failover" : "");
   }
 
   static ElectionCause of(Context context) {

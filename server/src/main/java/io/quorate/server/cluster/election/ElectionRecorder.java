@@ -14,6 +14,7 @@ import io.quorate.server.cluster.ClusterRegistry;
 import io.quorate.server.cluster.Proposals;
 import io.quorate.server.cluster.membership.Reconfiguration;
 import io.quorate.server.concurrent.Waits;
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.Leadership;
@@ -243,7 +244,8 @@ public final class ElectionRecorder {
     if (epoch > 1
         && registry.elections(MAX_LISTED).stream()
             .noneMatch(past -> past.term() < term && TermHistory.epochOf(past.term()) == epoch)) {
-      return ElectionCause.promotion(epoch);
+      GroupSpec group = replicator.origin();
+      return ElectionCause.newEpoch(epoch, group.epoch() == epoch ? group.lineage() : null);
     }
     return ElectionCause.of(
         new ElectionCause.Context(

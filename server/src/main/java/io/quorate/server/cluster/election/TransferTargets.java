@@ -1,6 +1,8 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.NodeRole;
+import io.quorate.server.api.NodeState;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.status.StatusProbe;
 import io.quorate.server.raft.ElectionPriority;
@@ -23,17 +25,17 @@ public final class TransferTargets {
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
   /** The node states that make a voter ineligible for leadership. */
-  private static final List<String> INELIGIBLE_STATES =
+  private static final List<NodeState> INELIGIBLE_STATES =
       List.of(
-          "draining",
-          "disk_full",
-          "disk_stalled",
-          "halted",
-          "stopped",
-          "starting",
-          "replaying",
-          "recovering",
-          "syncing");
+          NodeState.DRAINING,
+          NodeState.DISK_FULL,
+          NodeState.DISK_STALLED,
+          NodeState.HALTED,
+          NodeState.STOPPED,
+          NodeState.STARTING,
+          NodeState.REPLAYING,
+          NodeState.RECOVERING,
+          NodeState.SYNCING);
 
   private final Replicator replicator;
   private final PeerHealth health;
@@ -103,12 +105,12 @@ public final class TransferTargets {
       return Optional.of(peer.name() + " did not respond to a status request");
     }
     statusConsumer.accept(status.get());
-    if (status.get().getRole().equals("witness")) {
+    if (NodeRole.of(status.get()) == NodeRole.WITNESS) {
       return Optional.of(peer.name() + " is a witness and has no data");
     }
-    String state = status.get().getState();
+    NodeState state = NodeState.of(status.get());
     return INELIGIBLE_STATES.contains(state)
-        ? Optional.of(peer.name() + " is " + state)
+        ? Optional.of(peer.name() + " is " + state.label())
         : Optional.empty();
   }
 

@@ -14,8 +14,11 @@ import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +34,9 @@ public final class JoinService {
   private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
   private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(4);
 
+  /** How long a replacement is reported as waiting after its last join request. */
+  private static final Duration WAITING_TIMEOUT = Duration.ofSeconds(30);
+
   private final NodeProfile profile;
   private final Replicator replicator;
   private final PeerHealth health;
@@ -38,6 +44,11 @@ public final class JoinService {
   private final MembershipReconciler reconciler;
   private final Executor threads;
   private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+
+  /** The rejected replacements, keyed by node ID. */
+  private final Map<String, WaitingReplacement> waiting = new ConcurrentHashMap<>();
+
+  private record WaitingReplacement(String description, Deadline expiry) {}
 
   public JoinService(
       NodeProfile profile,
@@ -129,7 +140,7 @@ public final class JoinService {
       }
       registration.checkWitness(peer);
       checkIdentity(peer);
-      checkReplacement(replicator, peer, health);
+      checkReplacementOrWait(peer);
       reconciler.expect(address);
       Waits.result(
           registration.register(peer),
@@ -138,6 +149,26 @@ public final class JoinService {
           "registering " + peer.getName());
     }
     return JoinReply.newBuilder().setGroup(prospectiveGroup(membership, address).toProto()).build();
+  }
+
+  private void checkReplacementOrWait(Identity peer) {
+    try {
+      checkReplacement(replicator, peer, health);
+      waiting.remove(peer.getNodeId());
+    } catch (RequestException e) {
+      String description =
+          "a new node %s at %s is waiting to join: %s"
+              .formatted(peer.getName(), peer.getGrpc(), e.getMessage());
+      waiting.put(
+          peer.getNodeId(), new WaitingReplacement(description, Deadline.after(WAITING_TIMEOUT)));
+      throw e;
+    }
+  }
+
+  /** Describes the nodes that recently tried to replace a member and had to wait. Thread-safe. */
+  public List<String> waitingReplacements() {
+    waiting.values().removeIf(node -> !node.expiry().remaining().isPositive());
+    return waiting.values().stream().map(WaitingReplacement::description).sorted().toList();
   }
 
   private void checkIdentity(Identity peer) {

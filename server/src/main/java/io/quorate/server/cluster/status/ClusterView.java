@@ -5,6 +5,9 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
 import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.server.api.NodeRole;
+import io.quorate.server.api.NodeState;
+import io.quorate.server.api.ReplicaState;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -43,8 +46,14 @@ record ClusterView(
    * The states in which a node acknowledges no log entries, even though it may respond to status
    * requests.
    */
-  private static final Set<String> NOT_ACKNOWLEDGING =
-      Set.of("starting", "disk_full", "disk_stalled", "halted", "stopped", "unreachable");
+  private static final Set<NodeState> NOT_ACKNOWLEDGING =
+      Set.of(
+          NodeState.STARTING,
+          NodeState.DISK_FULL,
+          NodeState.DISK_STALLED,
+          NodeState.HALTED,
+          NodeState.STOPPED,
+          NodeState.UNREACHABLE);
 
   ClusterView {
     statuses = Map.copyOf(statuses);
@@ -57,7 +66,7 @@ record ClusterView(
    */
   Optional<NodeStatus> leader() {
     return statuses.values().stream()
-        .filter(status -> status.getRole().equals("leader"))
+        .filter(status -> NodeRole.of(status) == NodeRole.LEADER)
         .max(Comparator.comparingLong(NodeStatus::getTerm));
   }
 
@@ -118,10 +127,10 @@ record ClusterView(
   private static boolean isAcknowledging(@Nullable NodeStatus reported) {
     return reported != null
         && !reported.getCannotAppend()
-        && (!NOT_ACKNOWLEDGING.contains(reported.getState())
+        && (!NOT_ACKNOWLEDGING.contains(NodeState.of(reported))
             // A node with a nearly full disk keeps acknowledging until no space is left.
-            || (reported.getState().equals(DiskFullPolicy.STATE)
-                && !reported.getRole().equals("none")));
+            || (NodeState.of(reported) == NodeState.DISK_FULL
+                && NodeRole.of(reported) != NodeRole.NONE));
   }
 
   /**
@@ -280,7 +289,8 @@ record ClusterView(
         .ifPresent(settings -> status.setReplication(settings.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
     BackupSummary.addTo(status, statuses.values());
-    return status
+    leader().ifPresent(leader -> status.addAllWarnings(leader.getWaitingReplacementsList()));
+    status
         .addAllSuccessors(successors())
         .addAllWarnings(tooFewVotersWarning().stream().toList())
         .addAllWarnings(asyncLossWarning().stream().toList())
@@ -288,6 +298,7 @@ record ClusterView(
         .addAllWarnings(modeAfterFailover())
         .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
         .addAllNodes(nodes());
+    return DerivedStatus.addTo(status);
   }
 
   /** Returns the members' warnings, with one line for all members that have the same warning. */
@@ -315,7 +326,7 @@ record ClusterView(
     }
     String currentMode = modeArguments(leader.get());
     return statuses.values().stream()
-        .filter(node -> node.getVoter() && !node.getRole().equals("witness"))
+        .filter(node -> node.getVoter() && NodeRole.of(node) != NodeRole.WITNESS)
         .filter(node -> !modeArguments(node).equals(currentMode))
         .map(
             node ->
@@ -377,8 +388,9 @@ record ClusterView(
       return List.of();
     }
     return statuses.values().stream()
-        .filter(node -> others.contains(node.getNodeId()) && node.getState().equals("running"))
-        .filter(node -> !node.getRole().equals("witness"))
+        .filter(
+            node -> others.contains(node.getNodeId()) && NodeState.of(node) == NodeState.RUNNING)
+        .filter(node -> NodeRole.of(node) != NodeRole.WITNESS)
         .sorted(
             Comparator.comparingInt((NodeStatus node) -> ElectionPriority.of(node.getPriority()))
                 .thenComparing(NodeStatus::getNodeId, Comparator.reverseOrder()))
@@ -403,9 +415,9 @@ record ClusterView(
         .setAddress(peer.grpc())
         .setRaft(peer.raft())
         .setHttp(peer.http())
-        .setRole("none")
+        .setRole(NodeRole.NONE.label())
         .setVoter(membership.voters().contains(peer.id()))
-        .setState("unreachable")
+        .setState(NodeState.UNREACHABLE.label())
         .setReachable(false)
         .setReason(foreignNodes.getOrDefault(peer.id(), "not responding"))
         .build();
@@ -432,7 +444,7 @@ record ClusterView(
             .setVoter(membership.voters().contains(peer.id()))
             .setLagEntries(entries)
             .setLagOperations(operations);
-    if (reported.getRole().equals("witness")) {
+    if (NodeRole.of(reported) == NodeRole.WITNESS) {
       status.clearLagOperations(); // a witness counts no operations
     }
     if (entries == 0 && leader().isPresent()) { // otherwise keep the member's own estimate
@@ -448,12 +460,12 @@ record ClusterView(
           .filter(pending -> pending.getPeerId().equals(peer.id()))
           .forEach(pending -> status.setReason(pending.getReason()));
     }
-    if (status.getState().equals("running")) {
+    if (NodeState.of(status) == NodeState.RUNNING) {
       Optional<String> cutOffReason = unresponsiveReason(peer.id());
       if (cutOffReason.isPresent()) {
-        status.setState("cut_off").setReason(cutOffReason.get());
-      } else if (status.getReplicaState().equals("lagging")) {
-        status.setState("lagging");
+        status.setState(NodeState.CUT_OFF.label()).setReason(cutOffReason.get());
+      } else if (ReplicaState.of(status.getReplicaState()) == ReplicaState.LAGGING) {
+        status.setState(NodeState.LAGGING.label());
       }
     }
     return status.build();

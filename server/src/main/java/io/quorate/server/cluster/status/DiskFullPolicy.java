@@ -2,6 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.NodeState;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.storage.disk.DiskSpace;
 import java.util.List;
@@ -15,9 +16,6 @@ import java.util.function.Supplier;
  * which leaves the group when it runs out of space while the others continue.
  */
 public final class DiskFullPolicy {
-  /** The state that a node with a full disk reports in its status. */
-  public static final String STATE = "disk_full";
-
   /**
    * The number of polls per query of the cluster status, depending on the free space on the local
    * disk.
@@ -70,12 +68,12 @@ public final class DiskFullPolicy {
     List<NodeStatus> voters = nodes.stream().filter(NodeStatus::getVoter).toList();
     List<String> full =
         voters.stream()
-            .filter(node -> node.getState().equals(STATE))
+            .filter(node -> NodeState.of(node) == NodeState.DISK_FULL)
             .map(NodeStatus::getId)
             .toList();
     long withFreeSpace =
         voters.stream()
-            .filter(node -> node.getReachable() && !node.getState().equals(STATE))
+            .filter(node -> node.getReachable() && NodeState.of(node) != NodeState.DISK_FULL)
             .count();
     return full.isEmpty() || withFreeSpace > voters.size() / 2
         ? Optional.empty()

@@ -2,6 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.NodeState;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
@@ -69,7 +70,7 @@ public final class LocalStatus implements Supplier<NodeStatus> {
             .setLagMs(leadership.isLeader() ? 0 : -1)
             .setCatchUpMs(leadership.isLeader() ? 0 : -1)
             .setWallMs(System.currentTimeMillis())
-            .setState(state(leadership));
+            .setState(state(leadership).label());
     if (leadership.isLeader()) {
       for (String peer : replicator.otherMemberIds()) {
         status
@@ -85,16 +86,16 @@ public final class LocalStatus implements Supplier<NodeStatus> {
     return status.build();
   }
 
-  private String state(Leadership leadership) {
+  private NodeState state(Leadership leadership) {
     if (leadership.role() == Role.NONE) {
-      return "starting";
+      return NodeState.STARTING;
     }
     if (draining.getAsBoolean()) {
-      return "draining";
+      return NodeState.DRAINING;
     }
     // A learner that has no entries yet has no data to serve, not even stale data.
     return leadership.role() == Role.LEARNER && replicator.commitIndex() < 0
-        ? "joining"
-        : "running";
+        ? NodeState.JOINING
+        : NodeState.RUNNING;
   }
 }

@@ -2,11 +2,10 @@ package io.quorate.server.node.group;
 
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.cluster.status.DiskFullPolicy;
+import io.quorate.server.api.NodeRole;
+import io.quorate.server.api.NodeState;
 import io.quorate.server.cluster.status.ReplicaFields;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.raft.EpochConfirmation;
-import io.quorate.server.raft.Role;
 import io.quorate.server.raft.ratis.DivisionSupervisor;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.raft.ratis.log.LocalLog;
@@ -90,9 +89,9 @@ final class MemberDetails {
                       .setPeerId(peer)
                       .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
     }
-    if (witness && status.getRole().equals(Role.FOLLOWER.label())) {
-      status.setRole("witness");
-    } else if (witness && status.getRole().equals(Role.LEADER.label())) {
+    if (witness && NodeRole.of(status) == NodeRole.FOLLOWER) {
+      status.setRole(NodeRole.WITNESS.label());
+    } else if (witness && NodeRole.of(status) == NodeRole.LEADER) {
       status.setReason(
           "it is a witness with the newest log and will transfer leadership to the first data"
               + " member that catches up. "
@@ -112,25 +111,28 @@ final class MemberDetails {
     Optional<String> halted = Optional.ofNullable(state.haltReason());
     Optional<String> unconfirmed = replicator.unconfirmedReason();
     if (halted.isPresent()) {
-      status.setState("halted").setReason(halted.get());
+      status.setState(NodeState.HALTED.label()).setReason(halted.get());
     } else if (supervisor.stopReason().isPresent()) {
       String reason = supervisor.stopReason().get();
-      status.setState(reason.equals(DiskFullPolicy.STATE) ? reason : "stopped").setReason(reason);
+      boolean full = reason.equals(NodeState.DISK_FULL.label());
+      status.setState((full ? NodeState.DISK_FULL : NodeState.STOPPED).label()).setReason(reason);
     } else if (replicator.fenceReason().isPresent()) {
-      status.setState("disk_stalled").setReason(replicator.fenceReason().orElse(""));
-    } else if (!open && status.getRole().equals(Role.NONE.label())) {
-      status.setState("starting");
+      status
+          .setState(NodeState.DISK_STALLED.label())
+          .setReason(replicator.fenceReason().orElse(""));
+    } else if (!open && NodeRole.of(status) == NodeRole.NONE) {
+      status.setState(NodeState.STARTING.label());
     } else if (fetcher.isFetching()) {
-      status.setState("syncing");
+      status.setState(NodeState.SYNCING.label());
     } else if (appendObstacle.isPresent()) {
-      status.setState("recovering").setReason(appendObstacle.get());
-    } else if (replicator.log().isReplaying() && !status.getRole().equals(Role.NONE.label())) {
-      status.setState("replaying").setReason(replicator.log().toString());
+      status.setState(NodeState.RECOVERING.label()).setReason(appendObstacle.get());
+    } else if (replicator.log().isReplaying() && NodeRole.of(status) != NodeRole.NONE) {
+      status.setState(NodeState.REPLAYING.label()).setReason(replicator.log().toString());
     } else if (unconfirmed.isPresent()) {
-      status.setState(EpochConfirmation.STATE).setReason(unconfirmed.get());
+      status.setState(NodeState.UNCONFIRMED.label()).setReason(unconfirmed.get());
     } else if (diskIsFull.getAsBoolean()) {
       status
-          .setState(DiskFullPolicy.STATE)
+          .setState(NodeState.DISK_FULL.label())
           .setReason("free space is below disk.min_free_bytes; reads and deletes still work");
     } else if (dispute.get().isPresent()) {
       status.setReason(dispute.get().orElse(""));
@@ -150,6 +152,7 @@ final class MemberDetails {
         .setDigestIndex(Math.max(0, digest.applied().index()))
         .setTimeMs(engine.timeMs())
         .setKeys(stats.keys())
+        .setDataBytes(stats.diskBytes())
         .setOperations(stats.nextChange() - 1);
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.v1.ReplicaStatus;
+import io.quorate.server.api.ReplicaState;
 import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 
@@ -9,11 +10,6 @@ import java.time.Duration;
  * should read from it, based on how stale its data may be.
  */
 public record ReplicaClassifier(Duration laggingAfter, Duration maxLag, Duration replicaTimeout) {
-  static final String CONNECTED = "connected";
-  static final String SYNCING = "syncing";
-  static final String LAGGING = "lagging";
-  static final String DISCONNECTED = "disconnected";
-
   public static ReplicaClassifier of(NodeConfig.Replication config) {
     return new ReplicaClassifier(config.lagThreshold(), config.maxLag(), config.replicaTimeout());
   }
@@ -30,17 +26,17 @@ public record ReplicaClassifier(Duration laggingAfter, Duration maxLag, Duration
       ReplicaStatus.Builder replica, Duration lag, Duration sinceContact, boolean syncing) {
     Duration staleness = lag.compareTo(sinceContact) > 0 ? lag : sinceContact;
     replica
-        .setReplicaState(state(staleness, sinceContact, syncing))
+        .setReplicaState(state(staleness, sinceContact, syncing).label())
         .setServesReads(!syncing && staleness.compareTo(maxLag) <= 0);
   }
 
-  private String state(Duration staleness, Duration sinceContact, boolean syncing) {
+  private ReplicaState state(Duration staleness, Duration sinceContact, boolean syncing) {
     if (sinceContact.compareTo(replicaTimeout) > 0) {
-      return DISCONNECTED;
+      return ReplicaState.DISCONNECTED;
     }
     if (syncing) {
-      return SYNCING;
+      return ReplicaState.SYNCING;
     }
-    return staleness.compareTo(laggingAfter) > 0 ? LAGGING : CONNECTED;
+    return staleness.compareTo(laggingAfter) > 0 ? ReplicaState.LAGGING : ReplicaState.CONNECTED;
   }
 }

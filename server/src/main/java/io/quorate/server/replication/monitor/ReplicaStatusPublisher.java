@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
+import io.quorate.server.api.ReplicaState;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
@@ -119,7 +120,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private ReplicaStatus withConnection(ReplicaStatus replica, String peer) {
     return transport.isBroken(peer)
         ? replica.toBuilder()
-            .setReplicaState(ReplicaClassifier.DISCONNECTED)
+            .setReplicaState(ReplicaState.DISCONNECTED.label())
             .setCatchUpMs(-1)
             .build()
         : replica;
@@ -192,7 +193,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
                         .setNodeId(replicator.self())
                         .setId(replicator.membership().nameOf(replicator.self())));
     Duration maxStaleness = age.plusMillis(Math.max(0, self.getLagMs()));
-    boolean syncing = unknown || self.getReplicaState().equals(ReplicaClassifier.SYNCING);
+    boolean syncing = unknown || ReplicaState.of(self.getReplicaState()) == ReplicaState.SYNCING;
     classifier.classify(self, maxStaleness, age, syncing);
     return self.clearLagEntries()
         .clearLagOperations()

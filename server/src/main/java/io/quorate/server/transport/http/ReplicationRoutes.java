@@ -5,15 +5,17 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.ReplicationSummary;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.ClusterApi;
-import io.quorate.server.api.ReplicaStates;
+import io.quorate.server.api.ReplicaState;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationConfigurator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -271,82 +273,63 @@ final class ReplicationRoutes {
   }
 
   /**
-   * The cluster status from one node's point of view. The replicas exclude the leader, the primary
-   * and witnesses.
+   * The cluster status from one node's point of view. The leader reports the summary of all
+   * replicas, and a replica reports its own figures.
    */
-  private record View(ClusterStatus cluster, NodeStatus self, List<NodeStatus> others) {
+  private record View(ClusterStatus cluster, NodeStatus self) {
     static View of(ClusterStatus cluster, String id) {
-      return new View(
-          cluster,
-          cluster.getNodesList().stream()
-              .filter(node -> node.getNodeId().equals(id))
-              .findFirst()
-              .orElse(NodeStatus.getDefaultInstance()),
-          cluster.getNodesList().stream()
-              .filter(node -> !node.getId().equals(cluster.getLeader()))
-              .filter(node -> !node.getId().equals(cluster.getReplication().getPrimary()))
-              .filter(node -> !node.getRole().equals("witness")) // witnesses store no data
-              .toList());
+      return new View(cluster, find(cluster, id).orElse(NodeStatus.getDefaultInstance()));
+    }
+
+    static Optional<NodeStatus> find(ClusterStatus cluster, String id) {
+      return cluster.getNodesList().stream().filter(node -> node.getNodeId().equals(id)).findAny();
+    }
+
+    ReplicationSummary summary() {
+      return cluster.getSummary();
+    }
+
+    Stream<NodeStatus> replicas() {
+      return summary().getReplicaIdsList().stream().flatMap(id -> find(cluster, id).stream());
     }
 
     boolean isLeader() {
-      return !cluster.getLeader().isEmpty() && self.getId().equals(cluster.getLeader());
-    }
-
-    String role() {
-      return isLeader() ? "master" : "replica";
-    }
-
-    int connectedReplicas() {
-      return cluster.getLeader().isEmpty()
-          ? 0
-          : (int)
-              others.stream()
-                  .map(NodeStatus::getReplicaState)
-                  .filter(ReplicaStates::isConnected)
-                  .count();
-    }
-
-    /**
-     * Returns the maximum of a metric over all replicas, or this node's own value if it is a
-     * replica. Returns null if the value is unknown.
-     */
-    @Nullable Long max(Function<NodeStatus, @Nullable Long> metric) {
-      return (isLeader() ? others.stream() : Stream.of(self))
-          .map(metric)
-          .filter(Objects::nonNull)
-          .max(Long::compare)
-          .orElse(null);
+      return !self.getNodeId().isEmpty() && self.getNodeId().equals(summary().getPrimaryId());
     }
   }
 
   private Status status(View view) {
+    ReplicationSummary summary = view.summary();
+    Long maxLagMs = summary.hasMaxLagMs() ? summary.getMaxLagMs() : null;
     return new Status(
         true,
-        view.role(),
+        view.isLeader() ? "master" : "replica",
         config.replicationAddress(),
-        view.connectedReplicas(),
+        summary.getConnectedReplicas(),
         config.replicationLogSize(),
         view.self.getOperations(),
-        view.max(ReplicationRoutes::lagMs));
+        view.isLeader() ? maxLagMs : lagMs(view.self));
   }
 
   private Stats stats(View view) {
     NodeStatus self = view.self;
+    ReplicationSummary summary = view.summary();
+    boolean leader = view.isLeader();
+    Long maxLag = summary.hasMaxLagOperations() ? summary.getMaxLagOperations() : null;
     return new Stats(
-        view.role(),
-        view.isLeader() ? view.others.stream().mapToLong(NodeStatus::getLogBytesSent).sum() : 0,
-        self.getBytesReceived() + (view.isLeader() ? 0 : self.getLogBytesReceived()),
+        leader ? "master" : "replica",
+        leader ? summary.getBytesSent() : 0,
+        self.getBytesReceived() + (leader ? 0 : self.getLogBytesReceived()),
         self.getTimeMs() == 0 ? null : self.getTimeMs() / 1000,
-        view.max(ReplicationRoutes::lagOperations),
-        Objects.requireNonNullElse(view.max(NodeStatus::getCheckpointBytes), 0L),
-        view.connectedReplicas(),
+        leader ? maxLag : lagOperations(self),
+        leader ? summary.getMaxCheckpointBytes() : self.getCheckpointBytes(),
+        summary.getConnectedReplicas(),
         self.getOperations(),
         config.replicationLogSize());
   }
 
   private Replicas replicas(View view) {
-    List<Replica> replicas = view.others.stream().map(ReplicationRoutes::replica).toList();
+    List<Replica> replicas = view.replicas().map(ReplicationRoutes::replica).toList();
     return new Replicas(replicas, replicas.size());
   }
 
@@ -357,12 +340,12 @@ final class ReplicationRoutes {
         node.getNodeId(),
         node.getAddress().substring(0, colon),
         Integer.parseInt(node.getAddress().substring(colon + 1)),
-        switch (node.getReplicaState()) {
-          case "connected" -> "Connected";
-          case "syncing" -> "Syncing";
-          case "lagging" -> "Lagging";
-          case "disconnected" -> "Disconnected";
-          default -> null; // not reported yet
+        switch (ReplicaState.of(node.getReplicaState())) {
+          case CONNECTED -> "Connected";
+          case SYNCING -> "Syncing";
+          case LAGGING -> "Lagging";
+          case DISCONNECTED -> "Disconnected";
+          case UNKNOWN -> null;
         },
         lagMs(node),
         node.hasLastHeardMs() ? node.getLastHeardMs() / 1000 : null,
@@ -374,12 +357,10 @@ final class ReplicationRoutes {
 
   private AdminStatus adminStatus(View view) {
     return new AdminStatus(
-        view.cluster.getNodesList().stream()
-            .filter(node -> node.getId().equals(view.cluster.getLeader()))
+        View.find(view.cluster, view.summary().getPrimaryId())
             .map(NodeStatus::getAddress)
-            .findFirst()
             .orElse(null),
-        view.others.stream().map(ReplicationRoutes::adminReplica).toList());
+        view.replicas().map(ReplicationRoutes::adminReplica).toList());
   }
 
   private static AdminReplica adminReplica(NodeStatus node) {
@@ -387,11 +368,11 @@ final class ReplicationRoutes {
         node.getAddress().substring(0, node.getAddress().lastIndexOf(':')),
         node.hasLagBytes() ? node.getLagBytes() : null,
         node.hasCatchUpMs() && node.getCatchUpMs() >= 0 ? node.getCatchUpMs() / 1000.0 : null,
-        switch (node.getReplicaState()) {
-          case "connected" -> "streaming";
-          case "syncing", "lagging" -> "catching_up";
-          case "disconnected" -> "disconnected";
-          default -> null;
+        switch (ReplicaState.of(node.getReplicaState())) {
+          case CONNECTED -> "streaming";
+          case SYNCING, LAGGING -> "catching_up";
+          case DISCONNECTED -> "disconnected";
+          case UNKNOWN -> null;
         });
   }
 

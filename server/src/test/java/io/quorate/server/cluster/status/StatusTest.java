@@ -99,6 +99,34 @@ class StatusTest {
   }
 
   @Test
+  void aClusterWithAnUnreachableMemberIsWritableButNotHealthy() {
+    assertTrue(status().getHealthy());
+    nodes.remove("c");
+    assertTrue(status().getWritable());
+    assertFalse(status().getHealthy());
+  }
+
+  @Test
+  void theSummaryCountsALaggingReplicaAsConnectedAndOmitsWitnesses() {
+    node("c", "witness", 100);
+    node("b", "follower", 90);
+    nodes.put("b", get("b").toBuilder().setReplicaState("lagging").setLagMs(1500).build());
+    var summary = status().getSummary();
+    assertEquals("a", summary.getPrimaryId());
+    assertEquals(List.of("b"), summary.getReplicaIdsList());
+    assertEquals(1, summary.getConnectedReplicas());
+    assertEquals(1500, summary.getMaxLagMs());
+    assertEquals(20, summary.getMaxLagOperations());
+    assertFalse(summary.getUpToDate());
+  }
+
+  @Test
+  void aWaitingReplacementIsAWarning() {
+    nodes.put("a", get("a").toBuilder().addWaitingReplacements("c is waiting").build());
+    assertEquals(List.of("c is waiting"), status().getWarningsList());
+  }
+
+  @Test
   void aHealthyClusterIsWritableAndToleratesOneFailure() {
     ClusterStatus status = status();
     assertTrue(status.getWritable());

@@ -2,6 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.server.api.ClusterApi;
+import io.quorate.server.cluster.status.DerivedStatus;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,7 +19,8 @@ final class FakeCluster {
               if (!method.getName().equals("status")) {
                 throw new AssertionError("unexpected call to " + method);
               }
-              return CompletableFuture.completedFuture(status);
+              return CompletableFuture.completedFuture(
+                  DerivedStatus.addTo(status.toBuilder()).build());
             });
   }
 }

@@ -1,0 +1,33 @@
+package io.quorate.server.api;
+
+import io.quorate.proto.v1.NodeStatusOrBuilder;
+import java.util.Locale;
+
+/** The role that a node reports in its status: its Raft role, or witness. */
+public enum NodeRole {
+  LEADER,
+  FOLLOWER,
+  CANDIDATE,
+  LEARNER,
+  WITNESS,
+  NONE,
+  /** The field is empty, or was set by a newer version. */
+  UNKNOWN;
+
+  private final String label = name().toLowerCase(Locale.ROOT);
+
+  /** Returns the value of the status message's {@code role} field. */
+  public static NodeRole of(NodeStatusOrBuilder status) {
+    for (NodeRole value : values()) {
+      if (value.label.equals(status.getRole())) {
+        return value;
+      }
+    }
+    return UNKNOWN;
+  }
+
+  /** Returns the text that represents this value in status messages. */
+  public String label() {
+    return label;
+  }
+}

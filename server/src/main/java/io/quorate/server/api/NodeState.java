@@ -1,0 +1,46 @@
+package io.quorate.server.api;
+
+import io.quorate.proto.v1.NodeStatusOrBuilder;
+import java.util.Locale;
+
+/**
+ * The state that a node reports in its status. The client's {@code NodeStatus.State} describes each
+ * value.
+ */
+public enum NodeState {
+  STARTING,
+  JOINING,
+  REPLAYING,
+  RECOVERING,
+  UNCONFIRMED,
+  RUNNING,
+  CUT_OFF,
+  SYNCING,
+  LAGGING,
+  DRAINING,
+  DISK_FULL,
+  DISK_STALLED,
+  HALTED,
+  STOPPED,
+  REMOVED,
+  UNREACHABLE,
+  /** The field is empty, or was set by a newer version. */
+  UNKNOWN;
+
+  private final String label = name().toLowerCase(Locale.ROOT);
+
+  /** Returns the value of the status message's {@code state} field. */
+  public static NodeState of(NodeStatusOrBuilder status) {
+    for (NodeState value : values()) {
+      if (value.label.equals(status.getState())) {
+        return value;
+      }
+    }
+    return UNKNOWN;
+  }
+
+  /** Returns the text that represents this value in status messages. */
+  public String label() {
+    return label;
+  }
+}
