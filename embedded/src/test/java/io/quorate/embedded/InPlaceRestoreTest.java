@@ -22,7 +22,7 @@ import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.node.group.GroupManager;
+import io.quorate.server.node.group.EpochMigration;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
@@ -352,7 +352,9 @@ class InPlaceRestoreTest {
       group.markInstalled(end.index());
       new StateDirectory(group.state()).install(Checkpoint.read(copy));
       assertEquals(
-          end, GroupManager.standing(directory, next).end(), "the old log should be ignored");
+          end,
+          EpochMigration.participantState(directory, next).end(),
+          "the old log should be ignored");
     }
   }
 

@@ -1,11 +1,18 @@
 package io.quorate.server;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +26,86 @@ class ArchitectureTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("/io/quorate/proto/"))
           .importPackages("io.quorate");
+
+  private static final String SERVER = "io.quorate.server";
+
+  /** The areas that every other area may use. */
+  private static final List<String> FOUNDATION = List.of("api", "concurrent", "config");
+
+  /**
+   * A part of the server, and the other areas that it may use in addition to the foundation.
+   *
+   * @param packages the area's packages below {@link #SERVER}, in ArchUnit's pattern syntax
+   */
+  private record Area(String name, List<String> packages, List<String> uses) {
+    Area(String name, String packages, String uses) {
+      this(name, words(packages), words(uses));
+    }
+
+    private static List<String> words(String text) {
+      return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
+    }
+  }
+
+  /** The areas from the bottom up. Only the peer transport uses areas that are listed after it. */
+  private static final List<Area> AREAS =
+      List.of(
+          new Area("api", "api", ""),
+          new Area("concurrent", "concurrent", ""),
+          new Area("config", "config", ""),
+          new Area("raft", "raft", ""),
+          new Area("storage", "storage..", "raft"),
+          new Area("metrics", "metrics", "raft storage"),
+          new Area("ratis", "raft.ratis..", "raft storage metrics"),
+          new Area("rpc", "transport.rpc", ""),
+          new Area("servers", "transport.grpc transport.http", "storage rpc"),
+          new Area("peer", "transport.peer", "raft rpc cluster replication"),
+          new Area("request", "request..", "raft storage rpc peer"),
+          new Area(
+              "cluster",
+              "cluster"
+                  + " cluster.[admin|bootstrap|election|failover|membership|settings|stall|status]",
+              "raft storage ratis peer request"),
+          new Area("replication", "replication..", "raft storage ratis peer request cluster"),
+          new Area("backup", "backup", "raft storage peer cluster replication"),
+          new Area("warmup", "cluster.warmup", "raft ratis rpc servers peer request cluster"),
+          new Area(
+              "node",
+              "node..",
+              "raft storage metrics ratis rpc servers peer request cluster replication backup"
+                  + " warmup"));
+
+  private static String[] qualified(List<String> packages) {
+    return packages.stream().map(name -> SERVER + "." + name).toArray(String[]::new);
+  }
+
+  @Test
+  void areasUseOnlyTheAreasThatTheyDeclare() {
+    LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInLayers();
+    for (Area area : AREAS) {
+      layers = layers.layer(area.name()).definedBy(qualified(area.packages()));
+    }
+    for (Area area : AREAS) {
+      if (!FOUNDATION.contains(area.name())) {
+        String[] allowed =
+            Stream.concat(FOUNDATION.stream(), area.uses().stream()).toArray(String[]::new);
+        layers = layers.whereLayer(area.name()).mayOnlyAccessLayers(allowed);
+      }
+    }
+    layers
+        .ensureAllClassesAreContainedInArchitectureIgnoring(SERVER)
+        .check(CLASSES.that(resideInAPackage(SERVER + "..")));
+  }
+
+  @Test
+  void theFoundationUsesNoOtherArea() {
+    var foundation = resideInAnyPackage(qualified(FOUNDATION));
+    noClasses()
+        .that(foundation)
+        .should()
+        .dependOnClassesThat(resideInAPackage(SERVER + "..").and(not(foundation)))
+        .check(CLASSES);
+  }
 
   @Test
   void packagesAreFreeOfCycles() {

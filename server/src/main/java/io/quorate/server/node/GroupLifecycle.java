@@ -1,17 +1,13 @@
 package io.quorate.server.node;
 
-import io.quorate.command.Entry;
-import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
+import io.quorate.server.node.group.GroupParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.replication.primary.EffectiveMode;
-import io.quorate.server.replication.promotion.PromotionParticipant;
-import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.http.HttpServer;
@@ -20,8 +16,6 @@ import io.quorate.server.transport.rpc.StatusMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * is reopened for a later epoch that it cannot enter while running. The gRPC and HTTP ports stay
  * open in the meantime and report what the node is waiting for.
  */
-final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
+final class GroupLifecycle implements GroupParticipant.Lifecycle, AutoCloseable {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
   private final NodeContext context;
@@ -40,7 +34,7 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
   private final NodeService nodes;
   private final StatusMapper errors;
   private final UnaryOperator<KvApi> kvDecorator;
-  private final BiFunction<Group, StatusMapper, ClusterService> clusterServiceFactory;
+  private final NodeAdmin admin;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private volatile @Nullable Group current;
   private volatile @Nullable KvService kvService;
@@ -49,7 +43,6 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
    * Creates an instance with no open group.
    *
    * @param kvDecorator a decorator for the API that serves client reads and writes
-   * @param clusterServiceFactory creates the cluster administration service for an open group
    */
   GroupLifecycle(
       NodeContext context,
@@ -59,7 +52,7 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
       NodeService nodes,
       StatusMapper errors,
       UnaryOperator<KvApi> kvDecorator,
-      BiFunction<Group, StatusMapper, ClusterService> clusterServiceFactory) {
+      NodeAdmin admin) {
     this.context = context;
     this.groups = groups;
     this.grpc = grpc;
@@ -67,97 +60,12 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
     this.nodes = nodes;
     this.errors = errors;
     this.kvDecorator = kvDecorator;
-    this.clusterServiceFactory = clusterServiceFactory;
+    this.admin = admin;
   }
 
-  /** Returns the open group, or empty if no group is open. Thread-safe. */
-  Optional<Group> current() {
+  @Override
+  public Optional<Group> current() {
     return Optional.ofNullable(current);
-  }
-
-  @Override
-  public Optional<GroupSpec> group() {
-    return current().map(Group::spec);
-  }
-
-  @Override
-  public Optional<GroupSpec> storedGroup() throws IOException {
-    Optional<GroupSpec> formed = context.directory().enteredGroup();
-    return formed.isEmpty()
-        ? Optional.empty()
-        : Optional.of(GroupManager.withLoggedMembers(context.directory(), formed.get()));
-  }
-
-  @Override
-  public Optional<ParticipantState> participantState() throws IOException {
-    Group open = current;
-    if (open != null) {
-      return Optional.of(withMode(open.standing()));
-    }
-    Optional<GroupSpec> formed = context.directory().enteredGroup();
-    return formed.isEmpty()
-        ? Optional.empty()
-        : Optional.of(withMode(GroupManager.standing(context.directory(), formed.get())));
-  }
-
-  /**
-   * Adds the replication mode to the in-sync sets of an elected leader. With leader election the
-   * log does not record the mode, but the next epoch needs it.
-   */
-  private ParticipantState withMode(ParticipantState local) {
-    EffectiveMode mode = EffectiveMode.elected(context.config().replication(), local.group());
-    return new ParticipantState(
-        local.group(),
-        local.end(),
-        local.applied(),
-        local.inDoubt().stream()
-            .map(set -> set.elected() ? set.withMode(mode.name(), mode.syncQuorum()) : set)
-            .toList(),
-        local.acceptsWrites(),
-        local.unfitReason(),
-        local.witnesses(),
-        local.entryVersion());
-  }
-
-  @Override
-  public void entriesAfter(long index, Consumer<Entry> consumer) throws IOException {
-    Group open = current;
-    if (open != null) {
-      open.entriesAfter(index, consumer);
-    } else {
-      String group = context.directory().enteredGroup().orElseThrow().groupId();
-      GroupManager.entriesAfter(context.directory().groupDirectory(group), index, consumer);
-    }
-  }
-
-  @Override
-  public void yieldTo(String replica, Duration timeout) {
-    current().ifPresent(group -> group.yieldTo(replica, timeout));
-  }
-
-  @Override
-  public void seal() {
-    Group open = current;
-    if (open != null && !open.seal()) {
-      leave();
-    }
-  }
-
-  @Override
-  public boolean hasLeader() {
-    Group open = current;
-    return open == null || open.hasLeader();
-  }
-
-  @Override
-  public boolean canContinueIn(GroupSpec next) {
-    Group open = current;
-    return open != null && open.canContinueIn(next);
-  }
-
-  @Override
-  public void stopCopying() {
-    groups.stopCopying();
   }
 
   @Override
@@ -173,7 +81,8 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
     if (open != null && open.isInEpoch(spec)) {
       return; // already in this epoch
     }
-    grpc.setGroupIdentity(identity(spec));
+    grpc.setGroupIdentity(
+        GroupIdentities.of(spec.groupId(), spec.epoch(), context.config().cluster()));
     if (open != null) {
       try {
         open.continueIn(spec);
@@ -189,14 +98,10 @@ final class GroupLifecycle implements PromotionParticipant, AutoCloseable {
     KvService service = new KvService(api.writes(), api.reads(), group.topology(), errors);
     kvService = service;
     grpc.add(service);
-    grpc.add(clusterServiceFactory.apply(group, errors));
+    grpc.add(admin.clusterService(group::clusterApi, errors));
     grpc.resume();
     http.serve(api, group.clusterApi());
     current = group;
-  }
-
-  private GroupIdentity identity(GroupSpec group) {
-    return GroupIdentities.of(group.groupId(), group.epoch(), context.config().cluster());
   }
 
   @Override

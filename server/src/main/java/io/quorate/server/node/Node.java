@@ -1,61 +1,41 @@
 package io.quorate.server.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.proto.internal.v1.PromotionStepReply;
-import io.quorate.proto.internal.v1.PromotionStepRequest;
-import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.ResyncReply;
-import io.quorate.proto.v1.ResyncRequest;
-import io.quorate.server.api.ClusterApi;
-import io.quorate.server.api.Deadline;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
-import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.bootstrap.BootstrapState;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.cluster.bootstrap.HelloService;
-import io.quorate.server.cluster.election.LeadershipHooks;
-import io.quorate.server.cluster.election.LeadershipHooks.Observation;
 import io.quorate.server.cluster.warmup.FailoverWarmup;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.Resources;
-import io.quorate.server.concurrent.Waits;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.ReplicationConfigurator;
-import io.quorate.server.config.ReplicationRole;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
+import io.quorate.server.node.group.GroupParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.node.group.RaftSettingsFactory;
+import io.quorate.server.node.group.StateRecovery;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
-import io.quorate.server.replication.promotion.PromotionAcceptor;
-import io.quorate.server.replication.promotion.PromotionCoordinator;
-import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskGuard;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
-import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.grpc.GrpcServer;
-import io.quorate.server.transport.http.AccessControl;
 import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
 import io.quorate.server.transport.peer.CheckpointEndpoints;
@@ -67,16 +47,12 @@ import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.server.transport.rpc.StatusMapper;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,47 +66,32 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
-  private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final NodeConfig config;
   private final UnaryOperator<KvApi> kvDecorator;
   private final Resources resources = new Resources();
-  private final CompletableFuture<String> fatalError = new CompletableFuture<>();
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final BootstrapState bootstrapState;
   private final HelloService hello;
   private final NodeService nodes;
   private final NodeChannels channels;
-  private final GroupChannels members;
   private final GrpcHelloClient helloClient;
   private final GroupManager groups = new GroupManager();
-  private final RollbackStore rollbacks;
   private final CheckpointServer checkpoints;
   private final DiskGuard disk;
   private final StatusMapper errors;
   private final GrpcServer grpc;
-  private final ReplicationConfigurator configurator;
   private final HttpServer http;
   private final Bootstrap bootstrap;
-  private final ResyncTask resync;
+  private final ServingState serving;
+  private final NodeAdmin admin;
   private final BackupScheduler backups;
-  private final LeadershipHooks hooks;
-  private volatile @Nullable GroupLifecycle lifecycle;
-  private volatile @Nullable PromotionAcceptor promotionAcceptor;
-  private volatile @Nullable PromotionCoordinator promotionCoordinator;
-  private volatile @Nullable EpochWatcher epochWatcher;
   private volatile @Nullable FailoverWarmup warmUp;
-
-  private volatile boolean stopping;
 
   @GuardedBy("this")
   private boolean stopped;
-
-  /** The reason why this node has permanently stopped serving, or null if it has not. */
-  private volatile @Nullable String retiredReason;
 
   /**
    * Locks the data directory and creates the node's components without opening any port.
@@ -154,25 +115,25 @@ public final class Node implements AutoCloseable {
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
-      this.retiredReason = directory.haltReason().orElse(null);
-      this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
-      this.bootstrapState = new BootstrapState(profile, directory);
+      BootstrapState bootstrapState = new BootstrapState(profile, directory);
       this.hello = new HelloService(profile, directory, bootstrapState);
       this.channels = resources.add(new NodeChannels());
-      this.members =
-          new GroupChannels(channels, () -> directory.enteredGroup().map(this::identity));
       this.helloClient = new GrpcHelloClient(channels::to);
-      this.disk = resources.add(new DiskGuard(dataDir(), diskConfig(config), Node::logSpace));
+      this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
+      this.serving = new ServingState(profile, directory, bootstrap);
+      Path dataDir = config.node().dataDir();
+      this.disk = resources.add(new DiskGuard(dataDir, diskConfig(config), Node::logSpace));
       this.checkpoints =
           resources.add(
-              new CheckpointServer(dataDir(), groups::checkpoints, transferConfig(config)));
+              new CheckpointServer(dataDir, groups::checkpoints, TransferConfig.of(config)));
       CheckpointEndpoints checkpointEndpoints = resources.add(new CheckpointEndpoints(checkpoints));
+      this.admin = new NodeAdmin(config, profile, directory, serving, resources);
       this.nodes =
           new NodeService(
               hello,
               checkpointEndpoints,
               group -> groups.find(group).map(Group::peerDispatcher),
-              this::onPromotionRequest,
+              admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
       this.errors = new StatusMapper(profile.name());
       this.grpc =
@@ -181,49 +142,20 @@ public final class Node implements AutoCloseable {
               config.listen().grpcPort(),
               config.limits().messageBytes(),
               errors,
-              this::notServingMessage);
+              serving::notServingMessage);
       grpc.add(nodes);
-      this.configurator = new ReplicationConfigurator(config, this::role);
       this.http =
           new HttpServer(
-              httpConfig(config),
+              HttpConfig.of(config),
               errors,
-              this::notServingMessage,
-              new NodeHealthProbes(this),
-              this::metrics,
-              this::status,
-              configurator::configure,
-              this::promote);
-      this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.resync = resources.add(new ResyncTask(this::member, directory, config));
-      this.backups = new BackupScheduler(config.backup(), this::backupTurn);
-      this.hooks =
-          resources.add(
-              new LeadershipHooks(
-                  config.replication().onPromotion(),
-                  config.replication().onDemotion(),
-                  profile,
-                  directory.promotedMarker(),
-                  this::observeRole));
+              serving::notServingMessage,
+              serving,
+              serving::metrics,
+              serving::status,
+              admin.configurator::configure,
+              admin::promote);
+      this.backups = new BackupScheduler(config.backup(), serving::backupTurn);
     }
-  }
-
-  private Observation observeRole() {
-    return retiredReason != null || directory.removalReason().isPresent()
-        ? Observation.DEMOTED
-        : open().map(Group::observeRole).orElse(Observation.UNDECIDED);
-  }
-
-  private static HttpConfig httpConfig(NodeConfig config) {
-    return new HttpConfig(
-        config.listen().host(),
-        config.listen().httpPort(),
-        new AccessControl(
-            config.http().token(), config.isLocal(), config.insecure(), config.advertiseHost()),
-        HttpConfig.DEFAULT_CLIENT_TIMEOUT,
-        config.limits().messageBytes(),
-        config.bindAddress(),
-        config.replication().logSize());
   }
 
   private static DiskSpaceConfig diskConfig(NodeConfig config) {
@@ -236,20 +168,6 @@ public final class Node implements AutoCloseable {
         Duration.ofMillis(200));
   }
 
-  private static TransferConfig transferConfig(NodeConfig config) {
-    TransferConfig defaults = TransferConfig.DEFAULT;
-    return new TransferConfig(
-        defaults.chunkBytes(),
-        config.snapshot().rateBytesPerSecond(),
-        defaults.checkpoints(),
-        defaults.idleTimeout(),
-        defaults.attempts(),
-        defaults.minBackoff(),
-        defaults.maxBackoff(),
-        config.disk().minFreeBytes(),
-        defaults.memoryBytes());
-  }
-
   private static void logSpace(DiskSpace space, long usableBytes) {
     LOG.warn("disk space is {}: {} bytes usable", space, usableBytes);
   }
@@ -258,8 +176,7 @@ public final class Node implements AutoCloseable {
    * Opens the ports, discovers the group and starts serving. Blocks until this node is a running
    * member.
    *
-   * @throws io.quorate.server.api.StartupException if the node cannot start; see {@link
-   *     Bootstrap#run}
+   * @throws StartupException if the node cannot start; see {@link Bootstrap#run}
    */
   public void start() throws IOException, InterruptedException {
     listen();
@@ -290,12 +207,12 @@ public final class Node implements AutoCloseable {
     http.start();
     resources.add(
         () -> {
-          if (!fatalError.isDone()) { // a halted node still serves /livez
+          if (!serving.fatalError.isDone()) { // a halted node still serves /livez
             http.close();
           }
         });
-    hooks.start();
-    String halted = retiredReason;
+    admin.hooks.start();
+    String halted = serving.retiredReason().orElse(null);
     if (halted != null) {
       LOG.error("this node is halted: {}", halted);
       throw StartupException.retired(halted);
@@ -307,38 +224,8 @@ public final class Node implements AutoCloseable {
             new RatisHost(
                 directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
     DurableFiles.deleteTree(directory.warmUpDirectory()); // left over if killed during a warm-up
-    GroupManager.recoverLog(directory, bootstrap.run());
-    GroupLifecycle groupLifecycle =
-        new GroupLifecycle(
-            new NodeContext(
-                config,
-                profile,
-                directory,
-                disk,
-                ratis,
-                members,
-                helloClient,
-                hello,
-                transferConfig(config),
-                rollbacks,
-                checkpoints::bytesSent,
-                backups::status,
-                new LongAdder(),
-                this::retire),
-            groups,
-            grpc,
-            http,
-            nodes,
-            errors,
-            kvDecorator,
-            (group, mapper) -> clusterService(group.clusterApi(), mapper));
-    Resources watcherResources =
-        resources.add(new Resources()); // closed after the groups it waits for
-    resources.add(groups);
-    resources.add(groupLifecycle);
-    lifecycle = groupLifecycle;
-    grpc.add(clusterService(unavailableClusterApi(), errors));
-    open(groupLifecycle, watcherResources);
+    StateRecovery.recoverLog(directory, bootstrap.run());
+    openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
     resources.add(
         new PeriodicTask(
@@ -352,12 +239,58 @@ public final class Node implements AutoCloseable {
             () ->
                 bootstrap
                     .clusterMismatch()
-                    .filter(cause -> retiredReason == null)
-                    .filter(cause -> member().filter(Group::hasLeaderAndPeers).isEmpty())
+                    .filter(cause -> serving.retiredReason().isEmpty())
+                    .filter(cause -> serving.member().filter(Group::hasLeaderAndPeers).isEmpty())
                     .ifPresent(this::haltPersistently)));
     resources.add(backups).start();
     if (config.election().warmUp()) {
       warmUp = resources.add(FailoverWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
+    }
+  }
+
+  /**
+   * Opens the group in the latest epoch. Blocks while this node is sealed for a promotion that is
+   * still in progress.
+   */
+  private void openGroup(RatisHost ratis) throws IOException, InterruptedException {
+    NodeContext context =
+        new NodeContext(
+            config,
+            profile,
+            directory,
+            disk,
+            ratis,
+            new GroupChannels(channels, () -> directory.enteredGroup().map(this::identity)),
+            helloClient,
+            hello,
+            TransferConfig.of(config),
+            admin.rollbacks,
+            checkpoints::bytesSent,
+            backups::status,
+            new LongAdder(),
+            this::retire);
+    GroupLifecycle lifecycle =
+        new GroupLifecycle(context, groups, grpc, http, nodes, errors, kvDecorator, admin);
+    // The watcher is closed after the groups, because it may be waiting for one to open.
+    Resources watcherResources = resources.add(new Resources());
+    resources.add(groups);
+    resources.add(lifecycle);
+    serving.track(lifecycle);
+    grpc.add(
+        admin.clusterService(
+            () -> {
+              throw RequestException.unavailable(serving.notServingMessage());
+            },
+            errors));
+    EpochWatcher watcher =
+        admin.enterLatestEpoch(
+            new GroupParticipant(config, directory, groups, lifecycle),
+            new PromotionClient(channels),
+            bootstrap,
+            this::haltPersistently);
+    serving.track(watcherResources.add(watcher));
+    while (lifecycle.current().isEmpty() && !serving.isFinished()) {
+      TimeUnit.MILLISECONDS.sleep(10);
     }
   }
 
@@ -378,136 +311,6 @@ public final class Node implements AutoCloseable {
         : witness ? IntendedRole.VOTER : configured;
   }
 
-  /**
-   * Returns this node's backup source and its rank in the backup schedule, or empty if the node is
-   * not ready or is a witness.
-   */
-  private Optional<BackupScheduler.NodeState> backupTurn() {
-    return member()
-        .filter(group -> group.notReadyReason().isEmpty() && !group.isWitness())
-        .map(
-            group -> {
-              NodeStatus status = group.status();
-              return new BackupScheduler.NodeState(
-                  new BackupJob.Source(
-                      config.cluster(),
-                      group.spec().groupId(),
-                      profile.name(),
-                      profile.grpc(),
-                      status.getAppliedIndex()),
-                  group.spec(),
-                  BackupScheduler.rank(
-                      profile.name(),
-                      status.getLeader(),
-                      group.spec().peers().stream().map(GroupSpec.Member::name).toList()));
-            });
-  }
-
-  /**
-   * Opens the group in the latest epoch. Blocks while this node is sealed for a promotion that is
-   * still in progress.
-   */
-  private void open(GroupLifecycle groupLifecycle, Resources watcherResources)
-      throws IOException, InterruptedException {
-    PromotionAcceptor acceptor = new PromotionAcceptor(profile.name(), directory, groupLifecycle);
-    PromotionCoordinator promotions =
-        new PromotionCoordinator(
-            acceptor,
-            profile.address(directory.nodeId()),
-            new PromotionClient(channels),
-            bootstrap::rejoin);
-    promotionAcceptor = acceptor;
-    promotionCoordinator = promotions;
-    try {
-      if (!promotions.followLatest()) {
-        acceptor.open();
-      }
-    } catch (RequestException e) {
-      if (e.error().getCode() == ErrorCode.REFUSED) {
-        throw StartupException.retired(
-            directory.removalReason().orElseGet(() -> haltPersistently(e.error().getMessage())));
-      }
-      LOG.warn("cannot enter the latest epoch yet: {}", e.error().getMessage());
-    } catch (IOException e) {
-      if (directory.formerGroup().isEmpty()) {
-        throw e;
-      }
-      LOG.warn("cannot enter the latest epoch yet", e);
-    }
-    epochWatcher =
-        watcherResources.add(
-            new EpochWatcher(
-                acceptor,
-                promotions,
-                this::haltPersistently,
-                () -> stopping || retiredReason != null));
-    while (groupLifecycle.current().isEmpty() && retiredReason == null && !stopping) {
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
-  }
-
-  /**
-   * Returns the cluster API to use while no group is open. Every call fails as unavailable.
-   * Promotion requests still work, because they do not go through this API.
-   */
-  private ClusterApi unavailableClusterApi() {
-    return (ClusterApi)
-        Proxy.newProxyInstance(
-            ClusterApi.class.getClassLoader(),
-            new Class<?>[] {ClusterApi.class},
-            (proxy, method, arguments) -> {
-              throw RequestException.unavailable(notServingMessage());
-            });
-  }
-
-  private ClusterService clusterService(ClusterApi calls, StatusMapper mapper) {
-    return new ClusterService(
-        calls,
-        new ClusterService.NodeHandlers(
-            configurator::configure, this::promote, rollbacks::handle, this::resync),
-        mapper);
-  }
-
-  private PromotionReply promote(PromotionRequest request) {
-    PromotionCoordinator promotions = promotionCoordinator;
-    String cause = retiredReason;
-    if (promotions == null || cause != null) { // the client can retry on another node
-      throw RequestException.unavailable(cause == null ? waitingFor() : cause);
-    }
-    PromotionReply reply = promotions.promote(request);
-    if (!request.getMode().isEmpty()) {
-      // The leader is ready before all replicas that the new mode needs have entered the epoch.
-      Waits.until(
-          () ->
-              member()
-                  .map(Group::clusterStatus)
-                  .filter(ClusterStatus::getWritable)
-                  .map(ClusterStatus::getReplication)
-                  .filter(quorum -> quorum.getMembers() >= quorum.getDesiredMembers())
-                  .isPresent(),
-          Deadline.after(MODE_CHANGE_TIMEOUT));
-    }
-    return reply;
-  }
-
-  private ResyncReply resync(ResyncRequest request) {
-    PromotionAcceptor acceptor = promotionAcceptor;
-    if (acceptor == null || retiredReason != null) {
-      throw RequestException.unavailable(waitingFor());
-    }
-    return resync.handle(request, acceptor);
-  }
-
-  private PromotionStepReply onPromotionRequest(PromotionStepRequest request) {
-    if (request.getQuery().getRejoined()) {
-      hooks.repeatPromotion();
-    }
-    PromotionAcceptor acceptor = promotionAcceptor;
-    return acceptor == null
-        ? PromotionAcceptor.busy(directory, profile.name() + " is starting")
-        : acceptor.handle(request);
-  }
-
   /** Halts the node until an operator clears the halt. Returns the reason as it was recorded. */
   private String haltPersistently(String cause) {
     String reason = directory.markHalted(cause);
@@ -520,124 +323,47 @@ public final class Node implements AutoCloseable {
    * Stops serving permanently. The node still reports its identity and the reason why it stopped.
    */
   private void retire(String cause) {
-    retiredReason = cause;
+    serving.markRetired(cause);
     grpc.suspend();
     http.suspend();
-    open().ifPresent(running -> running.retire(cause));
+    serving.open().ifPresent(running -> running.retire(cause));
   }
 
   /** Stops everything except the HTTP port, which reports the reason until the node is closed. */
   private void halt(String reason) {
-    if (fatalError.complete(reason)) {
+    if (serving.fatalError.complete(reason)) {
       retire(reason);
       // The failing thread may hold locks, or be one that closing waits for.
       NodeThreads.platform().name("quorate-halt").start(this::stop);
     }
   }
 
-  /** Returns the error that halted this node, if any. */
-  Optional<String> fatalError() {
-    return fatalError.isDone() ? Optional.of(fatalError.join()) : Optional.empty();
-  }
-
   /** Makes this node responsible for errors on all threads of the JVM, for a standalone server. */
   public void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
-    var _ = fatalError.thenRun(onFatalError);
+    var _ = serving.fatalError.thenRun(onFatalError);
   }
 
   private boolean canWarmUp() {
     return disk.space() == DiskSpace.OK
         && notReadyReason().isEmpty()
-        && member().filter(Group::isLeader).isEmpty();
+        && serving.member().filter(Group::isLeader).isEmpty();
   }
-
-  // ---- accessors for components that are created before the group is open ----
 
   private GroupIdentity identity(GroupSpec group) {
     return GroupIdentities.of(group.groupId(), group.epoch(), config.cluster());
-  }
-
-  private String metrics() {
-    return open().map(Group::metrics).orElse("");
   }
 
   /**
    * Returns this node's own status, which is available even before the group is open. Thread-safe.
    */
   public NodeStatus status() {
-    Group running = member().orElse(null);
-    return running == null
-        ? NodeStatus.newBuilder()
-            .setId(profile.name())
-            .setNodeId(directory.nodeId())
-            .setAddress(profile.grpc())
-            .setRole("none")
-            .setState(state())
-            .setReason(waitingFor())
-            .setVersion(profile.version())
-            .build()
-        : running.status();
-  }
-
-  /**
-   * Returns the replication role according to this node's data rather than its configuration, or
-   * empty if the node does not belong to a cluster yet.
-   */
-  private Optional<ReplicationRole> role() {
-    return member()
-        .map(
-            group ->
-                group.isWitness()
-                    ? ReplicationRole.WITNESS
-                    : isPrimary(group.spec(), group.isLeader())
-                        ? ReplicationRole.PRIMARY
-                        : ReplicationRole.REPLICA)
-        .or(
-            () ->
-                directory
-                    .enteredGroup()
-                    .map(
-                        group ->
-                            isPrimary(group, false)
-                                ? ReplicationRole.PRIMARY
-                                : ReplicationRole.REPLICA));
-  }
-
-  /** With automatic failover replicas vote too, so only the leader or a sole voter is a primary. */
-  private boolean isPrimary(GroupSpec group, boolean isLeader) {
-    return isLeader
-        || group.voters().stream()
-            .map(PeerAddress::id)
-            .toList()
-            .equals(List.of(directory.nodeId()));
-  }
-
-  private String state() {
-    if (directory.removalReason().isPresent()) {
-      return "removed";
-    }
-    return retiredReason == null ? "joining" : "halted";
-  }
-
-  /**
-   * Returns the open group, or empty if this node is not a running member yet or has permanently
-   * stopped serving.
-   */
-  Optional<Group> member() {
-    return retiredReason == null ? open() : Optional.empty();
-  }
-
-  private Optional<Group> open() {
-    GroupLifecycle groupLifecycle = lifecycle;
-    return groupLifecycle == null || fatalError.isDone()
-        ? Optional.empty()
-        : groupLifecycle.current();
+    return serving.status();
   }
 
   /** Returns why this node cannot serve clients, or empty if it is ready. Thread-safe. */
   public Optional<String> notReadyReason() {
-    return member().map(Group::notReadyReason).orElseGet(() -> Optional.of(waitingFor()));
+    return serving.notReadyReason();
   }
 
   /**
@@ -645,28 +371,11 @@ public final class Node implements AutoCloseable {
    * Thread-safe.
    */
   public Optional<String> retiredReason() {
-    return Optional.ofNullable(retiredReason);
-  }
-
-  /** Returns a description of what the node is waiting for while {@link #member} is empty. */
-  String waitingFor() {
-    EpochWatcher watcher = epochWatcher;
-    return Stream.of(retiredReason, watcher == null ? bootstrap.reason() : watcher.failureReason())
-        .filter(cause -> cause != null && !cause.isEmpty())
-        .findFirst()
-        .orElse("starting");
-  }
-
-  private String notServingMessage() {
-    return profile.name() + " is not serving: " + (stopping ? "shutting down" : waitingFor());
-  }
-
-  private Path dataDir() {
-    return config.node().dataDir();
+    return serving.retiredReason();
   }
 
   public boolean isStopping() {
-    return stopping;
+    return serving.isStopping();
   }
 
   /**
@@ -675,9 +384,9 @@ public final class Node implements AutoCloseable {
    */
   @Override
   public void close() {
-    stopping = true;
+    serving.markStopping();
     stop();
-    if (fatalError.isDone()) {
+    if (serving.fatalError.isDone()) {
       http.close();
     }
   }
@@ -697,8 +406,8 @@ public final class Node implements AutoCloseable {
       runningWarmUp.cancel();
     }
     try {
-      Optional.ofNullable(lifecycle)
-          .flatMap(GroupLifecycle::current)
+      serving
+          .group()
           .ifPresent(
               running -> {
                 running.transferLeadership(config.election().transferTimeout());

@@ -1,5 +1,5 @@
 /**
- * The cluster administration API, and the wiring of the membership, election and status components.
+ * The cluster administration API.
  *
  * <p>A request that only the leader can serve is marked as forwarded and sent to the leader at most
  * once. A node that receives a forwarded request and is not the leader rejects it, so requests

@@ -25,7 +25,6 @@ public final class DiskFullPolicy {
 
   private final Replicator replicator;
   private final Supplier<DiskSpace> space;
-  private final Supplier<ClusterStatus> status;
   private volatile Optional<String> rejectionReason = Optional.empty();
 
   /** The number of polls since this node became the leader. Accessed only by the polling thread. */
@@ -36,13 +35,10 @@ public final class DiskFullPolicy {
    *
    * @param space supplies the free space on the local disk; members store the same data, so low
    *     space here suggests that other disks may be full
-   * @param status supplies the cluster status; may block briefly or throw
    */
-  public DiskFullPolicy(
-      Replicator replicator, Supplier<DiskSpace> space, Supplier<ClusterStatus> status) {
+  public DiskFullPolicy(Replicator replicator, Supplier<DiskSpace> space) {
     this.replicator = replicator;
     this.space = space;
-    this.status = status;
   }
 
   /**
@@ -53,8 +49,12 @@ public final class DiskFullPolicy {
     return rejectionReason;
   }
 
-  /** Re-evaluates the policy if a check is due. Called periodically, always by the same thread. */
-  public void poll() {
+  /**
+   * Re-evaluates the policy if a check is due. Called periodically, always by the same thread.
+   *
+   * @param status supplies the cluster status; may block briefly or throw
+   */
+  public void poll(Supplier<ClusterStatus> status) {
     if (!replicator.leadership().isLeader()) {
       rejectionReason = Optional.empty();
       polls = 0;

@@ -3,8 +3,7 @@ package io.quorate.server.cluster.warmup;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
-import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.RequestException;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.cluster.failover.FastFailover;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.PeerAddress;
@@ -13,13 +12,10 @@ import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.peer.PeerConnectionListener;
 import io.quorate.server.transport.peer.PeerConnectionManager;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
-import io.quorate.server.transport.peer.PeerRequestHandlers;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.StatusMapper;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.helpers.NOPLogger;
 
@@ -39,7 +35,10 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         new PeerConnectionManager(member, Dialer.plaintext(), ticker, NOPLogger.NOP_LOGGER);
     connections.addListener(this);
     failover = new FastFailover(member, member, connections, true, 0, NOPLogger.NOP_LOGGER);
-    PeerRequestDispatcher handler = new PeerRequestDispatcher(member, handlers(failover));
+    PeerRequestDispatcher handler = new PeerRequestDispatcher(member, () -> true);
+    handler.onNotification(
+        KindCase.LEADER_LOST,
+        (peer, frame) -> failover.onLeaderLostReport(peer, frame.getLeaderLost()));
     int port = member.membership().peer(member.self()).map(WarmupNode::port).orElseThrow();
     server = new GrpcServer("127.0.0.1", port, Dialer.MAX_FRAME_BYTES, new StatusMapper("warmup"));
     server.add(
@@ -59,32 +58,6 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
 
   private static int port(PeerAddress peer) {
     return Integer.parseInt(peer.grpc().substring(peer.grpc().lastIndexOf(':') + 1));
-  }
-
-  /**
-   * Returns handlers that process only lost-leader reports, because the warm-up sends no other peer
-   * requests.
-   */
-  private static PeerRequestHandlers handlers(FastFailover failover) {
-    return new PeerRequestHandlers(
-        (writes, call, answering) -> List.of(),
-        request -> none(),
-        () -> true,
-        NodeStatus::getDefaultInstance,
-        progress -> {},
-        replicas -> {},
-        () -> {},
-        index -> {},
-        failover::onLeaderLostReport,
-        intent -> {},
-        (sender, query) -> none(),
-        former -> none(),
-        step -> none());
-  }
-
-  private static <T> CompletableFuture<T> none() {
-    return CompletableFuture.failedFuture(
-        RequestException.unavailable("this request is not supported during warm-up"));
   }
 
   /** Returns the number of peers that this member is connected to. */

@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * Migrates a node's log and state from an earlier epoch to the next one. Runs while the group is
  * closed.
  */
-final class EpochMigration {
+public final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -291,8 +291,8 @@ final class EpochMigration {
    * Reads the node's log position, members and in-sync sets from disk for a promotion, while the
    * group is closed.
    */
-  static PromotionParticipant.ParticipantState standing(DataDirectory directory, GroupSpec group)
-      throws IOException {
+  public static PromotionParticipant.ParticipantState participantState(
+      DataDirectory directory, GroupSpec group) throws IOException {
     GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
     List<ReplicaSet> logged = new ArrayList<>();
     Map<String, GroupSpec.Member> members = new TreeMap<>();
@@ -335,7 +335,7 @@ final class EpochMigration {
         Quorums.inDoubt(
             group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
         false,
-        groupDirectory.isWitness(false) ? Group.WITNESS_INELIGIBLE_REASON : "",
+        groupDirectory.isWitness(false) ? GroupParticipant.WITNESS_INELIGIBLE_REASON : "",
         witnesses,
         entryVersion);
   }

@@ -1,19 +1,12 @@
 package io.quorate.server.node.group;
 
-import io.quorate.command.Entry;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.EpochLogMigration;
-import io.quorate.server.raft.ratis.log.LoggedEntries;
-import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.storage.datadir.DataDirectory;
-import io.quorate.server.storage.datadir.GroupDirectory;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 
 /**
  * Holds the replication groups that this node hosts, by group ID, and is used to route requests to
@@ -59,42 +52,6 @@ public final class GroupManager implements AutoCloseable {
     }
   }
 
-  /**
-   * Repairs the group's log after a crash or damage. Must run before anything else reads it.
-   *
-   * @throws io.quorate.server.api.StartupException if it cannot be repaired
-   */
-  public static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
-    StateRecovery.recoverLog(directory, group);
-  }
-
-  /**
-   * Returns the group specification, updated with the members that the log has added since the node
-   * saved it.
-   */
-  public static GroupSpec withLoggedMembers(DataDirectory directory, GroupSpec group)
-      throws IOException {
-    return EpochLogMigration.withMembers(directory.groupDirectory(group.groupId()).log(), group);
-  }
-
-  /**
-   * Reads from disk the information that a promotion needs about a group that is not open on this
-   * node.
-   */
-  public static PromotionParticipant.ParticipantState standing(
-      DataDirectory directory, GroupSpec group) throws IOException {
-    return EpochMigration.standing(directory, group);
-  }
-
-  /**
-   * Passes the log entries after the given index to the consumer, for a group that is not open on
-   * this node.
-   */
-  public static void entriesAfter(
-      GroupDirectory groupDirectory, long index, Consumer<Entry> consumer) throws IOException {
-    LoggedEntries.forEachAfter(groupDirectory.log(), index, (_, entry) -> consumer.accept(entry));
-  }
-
   /** Closes a group and keeps its files on disk. Does nothing if the group is not open. */
   public void close(String groupId) {
     Group group = openGroups.remove(groupId);
@@ -111,7 +68,7 @@ public final class GroupManager implements AutoCloseable {
    * Returns the source of the group's checkpoints, or empty if the group is not open on this node.
    */
   public Optional<CheckpointServer.Origin> checkpoints(String groupId) {
-    return find(groupId).map(Group::checkpoints);
+    return find(groupId).map(group -> group.storage.checkpoints);
   }
 
   @Override

@@ -5,15 +5,15 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.Role;
 import io.quorate.server.raft.UnreachablePrimary;
 import io.quorate.server.raft.ratis.DivisionSupervisor;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.request.read.ReadService;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 
 /**
  * Determines whether this member is ready to serve reads and whether the cluster accepts writes.
@@ -21,11 +21,10 @@ import java.util.function.Supplier;
 final class MemberHealth {
   private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(3);
 
-  private final Replicator replicator;
+  private final RatisGroup replicator;
   private final LocalState state;
   private final DivisionSupervisor supervisor;
-  private final Supplier<Optional<String>> fenced;
-  private final Supplier<Optional<String>> replaying;
+  private final ReadService reader;
   private final ClusterApi cluster;
 
   /**
@@ -33,24 +32,11 @@ final class MemberHealth {
    */
   private volatile long lastContactNanos;
 
-  /**
-   * Creates an instance.
-   *
-   * @param fenced supplies the reason why the disk does not accept writes, or empty if it does
-   * @param replaying supplies the replay progress while a large part of the log is still unapplied
-   */
-  MemberHealth(
-      Replicator replicator,
-      LocalState state,
-      DivisionSupervisor supervisor,
-      Supplier<Optional<String>> fenced,
-      Supplier<Optional<String>> replaying,
-      ClusterApi cluster) {
-    this.replicator = replicator;
-    this.state = state;
-    this.supervisor = supervisor;
-    this.fenced = fenced;
-    this.replaying = replaying;
+  MemberHealth(GroupCore core, ReadService reader, ClusterApi cluster) {
+    this.replicator = core.replicator;
+    this.state = core.state;
+    this.supervisor = core.supervisor;
+    this.reader = reader;
     this.cluster = cluster;
   }
 
@@ -64,12 +50,25 @@ final class MemberHealth {
     }
     return replicator.leadership().role() == Role.NONE
         ? Optional.of("not a running member yet")
-        : fenced
-            .get()
+        : replicator
+            .fenceReason()
             .map(reason -> "disk_stalled: " + reason)
-            .or(replaying)
+            .or(this::incompleteReason)
             .or(replicator::unconfirmedReason)
             .or(this::noContactReason);
+  }
+
+  private Optional<String> incompleteReason() {
+    Optional<String> appendObstacle = replicator.appendBlockedReason();
+    if (appendObstacle.isPresent()) {
+      return appendObstacle;
+    }
+    if (replicator.log().isReplaying()) {
+      return Optional.of(replicator.log().toString());
+    }
+    return reader.areReadsBlocked()
+        ? Optional.of("this node has not received its state yet")
+        : Optional.empty();
   }
 
   /**

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * starts, this class also ensures that there is no gap between the state and the log, because Ratis
  * would wait on such a gap indefinitely.
  */
-final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoCloseable {
+public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateRecovery.class);
 
   private static final Duration SYNC_RETRY_DELAY = Duration.ofSeconds(1);
@@ -133,7 +133,7 @@ final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoC
    *
    * @throws StartupException if the log's metadata is damaged, or both the log and the state are
    */
-  static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
+  public static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
     GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
     LogRecovery.AppliedIndex applied =
         () -> {

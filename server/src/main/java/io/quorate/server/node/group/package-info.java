@@ -3,9 +3,18 @@
  * groups and looks them up by ID. Each {@link io.quorate.server.node.group.Group} wires together
  * its consensus, state, writes, reads and membership.
  *
- * <p>This package also contains the leader's background tasks, which expire leases and sessions and
- * unblock lagging members while the cluster is idle. These tasks act by proposing commands, so
- * every node applies the same changes.
+ * <p>A group consists of parts, which are created in this order. Each part depends only on earlier
+ * ones and registers its own metrics, status fields and peer handlers.
+ *
+ * <ol>
+ *   <li>{@code GroupCore}: the local state, Raft, the peer connections and the proposer
+ *   <li>{@code GroupLeadership}: leadership transfers and their announcements
+ *   <li>{@code ConsistencyChecks}: digest comparisons and scrubs
+ *   <li>{@code ReplicationMonitor}: progress reports and replica lag
+ *   <li>{@code RequestPipeline}: client reads and writes
+ *   <li>{@code GroupStorage}: flushing, log purging and checkpoints
+ *   <li>{@code ClusterManager}: membership, election history and status
+ * </ol>
  */
 @NullMarked
 package io.quorate.server.node.group;

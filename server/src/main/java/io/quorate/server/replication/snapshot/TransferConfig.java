@@ -1,5 +1,6 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.Tuning;
 import java.time.Duration;
 
@@ -52,6 +53,20 @@ public record TransferConfig(
       throw new IllegalArgumentException(
           "bytesPerSecond and spareBytes must be at least 0, checkpoints and attempts at least 1");
     }
+  }
+
+  /** Returns the defaults with the node's rate limit and free space setting. */
+  public static TransferConfig of(NodeConfig config) {
+    return new TransferConfig(
+        DEFAULT.chunkBytes(),
+        config.snapshot().rateBytesPerSecond(),
+        DEFAULT.checkpoints(),
+        DEFAULT.idleTimeout(),
+        DEFAULT.attempts(),
+        DEFAULT.minBackoff(),
+        DEFAULT.maxBackoff(),
+        config.disk().minFreeBytes(),
+        DEFAULT.memoryBytes());
   }
 
   /**

@@ -34,13 +34,14 @@ import io.quorate.server.config.ReplicationConfigurator;
 import io.quorate.server.transport.rpc.StatusMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Implements the gRPC {@code Cluster} service of cluster.proto: status, leadership, membership and
  * replication administration. Its methods run on the gRPC server's blocking thread pool.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  private final ClusterApi clusterApi;
+  private final Supplier<ClusterApi> clusterApi;
   private final NodeHandlers node;
   private final UnaryReplies replies;
 
@@ -60,7 +61,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       Function<RollbackRequest, RollbackReply> rollbacks,
       Function<ResyncRequest, ResyncReply> resyncs) {}
 
-  public ClusterService(ClusterApi clusterApi, NodeHandlers node, StatusMapper errors) {
+  /**
+   * Creates the service.
+   *
+   * @param clusterApi supplies the API of the open group; throws RequestException if there is none
+   */
+  public ClusterService(Supplier<ClusterApi> clusterApi, NodeHandlers node, StatusMapper errors) {
     this.clusterApi = clusterApi;
     this.node = node;
     this.replies = new UnaryReplies(errors);
@@ -68,13 +74,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
-    replies.send(reply, () -> clusterApi.status(request, requestContext(request.getTimeoutMs())));
+    replies.send(
+        reply, () -> clusterApi.get().status(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
   public void localStatus(StatusRequest request, StreamObserver<NodeStatus> reply) {
     replies.send(
-        reply, () -> clusterApi.localStatus(request, requestContext(request.getTimeoutMs())));
+        reply, () -> clusterApi.get().localStatus(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
@@ -82,9 +89,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.transferLeadership(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .transferLeadership(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -92,14 +102,17 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.stepDown(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .stepDown(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
   public void elections(ElectionsRequest request, StreamObserver<ElectionList> reply) {
-    replies.send(reply, () -> clusterApi.elections(request, requestContext(0)));
+    replies.send(reply, () -> clusterApi.get().elections(request, requestContext(0)));
   }
 
   @Override
@@ -107,9 +120,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.addNode(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .addNode(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -117,9 +133,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.removeNode(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .removeNode(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -127,9 +146,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.promoteNode(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .promoteNode(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -137,9 +159,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.demoteNode(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .demoteNode(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
@@ -147,14 +172,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.drainNode(
-                request,
-                requestContext(request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+            clusterApi
+                .get()
+                .drainNode(
+                    request,
+                    requestContext(
+                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
   }
 
   @Override
   public void okToStop(NodeRequest request, StreamObserver<OkToStopReply> reply) {
-    replies.send(reply, () -> clusterApi.okToStop(request, requestContext(request.getTimeoutMs())));
+    replies.send(
+        reply, () -> clusterApi.get().okToStop(request, requestContext(request.getTimeoutMs())));
   }
 
   @Override
@@ -162,8 +191,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            clusterApi.scrub(
-                request, requestContext(request.getTimeoutMs(), request.getForwarded(), "")));
+            clusterApi
+                .get()
+                .scrub(
+                    request, requestContext(request.getTimeoutMs(), request.getForwarded(), "")));
   }
 
   @Override

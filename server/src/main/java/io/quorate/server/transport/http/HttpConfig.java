@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 
 /**
@@ -21,4 +22,16 @@ public record HttpConfig(
     String replicationAddress,
     long replicationLogSize) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
+
+  public static HttpConfig of(NodeConfig config) {
+    return new HttpConfig(
+        config.listen().host(),
+        config.listen().httpPort(),
+        new AccessControl(
+            config.http().token(), config.isLocal(), config.insecure(), config.advertiseHost()),
+        DEFAULT_CLIENT_TIMEOUT,
+        config.limits().messageBytes(),
+        config.bindAddress(),
+        config.replication().logSize());
+  }
 }

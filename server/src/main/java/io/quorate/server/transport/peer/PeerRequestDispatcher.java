@@ -5,11 +5,11 @@ import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.command.DecodedSize;
-import io.quorate.proto.internal.v1.FailureReportReply;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Error;
@@ -30,21 +30,34 @@ import io.quorate.server.raft.Role;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.Futures;
 import io.quorate.server.transport.rpc.StatusMapper;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
- * Serves the streams that peers open to this node, and dispatches their requests to {@link
- * PeerRequestHandlers} without blocking. The requesting side limits the number of in-flight
- * requests per stream.
+ * Serves the streams that peers open to this node, and dispatches each frame to the handler that is
+ * registered for its kind. The requesting side limits the number of in-flight requests per stream.
+ *
+ * <p>All handlers must be registered before the first call to {@link #serve}. They run on a gRPC
+ * event loop, must not block, and report failures as {@link RequestException}.
  */
 public final class PeerRequestDispatcher implements AutoCloseable {
+  /** Computes the response to a request from the peer with the given ID. */
+  public interface RequestHandler {
+    CompletableFuture<PeerFrame.Builder> handle(String peer, PeerFrame request);
+  }
 
   private final Consensus consensus;
-  private final PeerRequestHandlers handlers;
+  private final BooleanSupplier healthy;
+  private final Map<KindCase, RequestHandler> requests = new EnumMap<>(KindCase.class);
+  private final Map<KindCase, BiConsumer<String, PeerFrame>> notifications =
+      new EnumMap<>(KindCase.class);
   private final GroupFrames frames;
 
   private final Set<ServedStream> streams = ConcurrentHashMap.newKeySet();
@@ -53,10 +66,31 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   /** A random ID that lets peers detect that this process has restarted. */
   private final long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
-  public PeerRequestDispatcher(Consensus consensus, PeerRequestHandlers handlers) {
+  /**
+   * Creates a dispatcher that serves only term requests.
+   *
+   * @param healthy whether the local state can be trusted; a halted node does not confirm
+   *     leadership
+   */
+  public PeerRequestDispatcher(Consensus consensus, BooleanSupplier healthy) {
     this.consensus = consensus;
-    this.handlers = handlers;
+    this.healthy = healthy;
     this.frames = GroupFrames.of(consensus.groupId());
+    onRequest(KindCase.TERM_REQUEST, (_, _) -> CompletableFuture.completedFuture(term()));
+  }
+
+  public void onRequest(KindCase kind, RequestHandler handler) {
+    requests.put(kind, handler);
+  }
+
+  /** Registers the handler for one-way frames of a kind. It receives the sender's peer ID. */
+  public void onNotification(KindCase kind, BiConsumer<String, PeerFrame> handler) {
+    notifications.put(kind, handler);
+  }
+
+  /** Registers the API that executes the writes that other members forward to this node. */
+  public void onForwardedWrites(WriteApi api) {
+    onRequest(KindCase.FORWARD, (peer, frame) -> forward(api, frame.getForward(), peer));
   }
 
   /**
@@ -165,59 +199,14 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                 rejection -> {
                   throw rejection;
                 });
-        switch (frame.getKindCase()) {
-          case FORWARD -> reply(frame, forward(frame.getForward(), peer));
-          case TERM_REQUEST -> reply(frame, CompletableFuture.completedFuture(term()));
-          case READ_INDEX_REQUEST ->
-              reply(
-                  frame,
-                  handlers
-                      .readIndex()
-                      .apply(frame.getReadIndexRequest())
-                      .thenApply(index -> PeerFrame.newBuilder().setReadIndex(index)));
-          case STATUS_REQUEST ->
-              reply(PeerFrame.newBuilder().setId(frame.getId()).setStatus(handlers.status().get()));
-          case PROGRESS_REQUEST -> handlers.progressWanted().run();
-          case PROGRESS -> handlers.progress().accept(frame.getProgress());
-          case REPLICAS -> handlers.replicas().accept(frame.getReplicas());
-          case MIN_MATCH_INDEX ->
-              handlers.minMatchIndex().accept(frame.getMinMatchIndex().getMatchIndex());
-          case LEADER_LOST -> handlers.leaderLost().accept(peer, frame.getLeaderLost());
-          case LEADERSHIP_INTENT -> handlers.intent().accept(frame.getLeadershipIntent());
-          case FAILURE_REPORT_REQUEST ->
-              reply(
-                  frame,
-                  handlers
-                      .election()
-                      .apply(peer, frame.getFailureReportRequest())
-                      .thenApply(response -> PeerFrame.newBuilder().setFailureReport(response)));
-          case FORMER_LEADER ->
-              reply(
-                  frame,
-                  handlers
-                      .formerLeader()
-                      .apply(frame.getFormerLeader())
-                      .thenApply(
-                          done ->
-                              PeerFrame.newBuilder()
-                                  .setFailureReport(FailureReportReply.getDefaultInstance())));
-          case COMPARE ->
-              reply(
-                  frame,
-                  handlers
-                      .compare()
-                      .apply(frame.getCompare())
-                      .thenApply(response -> PeerFrame.newBuilder().setCompareReply(response)));
-          case HELLO,
-              FORWARDED,
-              TERM,
-              READ_INDEX,
-              STATUS,
-              FAILURE_REPORT,
-              COMPARE_REPLY,
-              ERROR,
-              KIND_NOT_SET ->
-              throw RequestException.invalid("frame type is not a request: " + frame.getKindCase());
+        var request = requests.get(frame.getKindCase());
+        var notification = notifications.get(frame.getKindCase());
+        if (request != null) {
+          reply(frame, request.handle(peer, frame));
+        } else if (notification != null) {
+          notification.accept(peer, frame);
+        } else {
+          throw RequestException.invalid("frame type is not a request: " + frame.getKindCase());
         }
       } catch (RuntimeException e) {
         reply(PeerFrame.newBuilder().setId(frame.getId()).setError(StatusMapper.errorOf(e)));
@@ -265,7 +254,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
    * its term before it votes for another leader.
    */
   private PeerFrame.Builder term() {
-    if (!handlers.healthy().getAsBoolean()) {
+    if (!healthy.getAsBoolean()) {
       throw RequestException.unavailable("this node is halted and cannot confirm leadership");
     }
     Membership membership = consensus.membership();
@@ -281,7 +270,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     return PeerFrame.newBuilder().setTerm(TermReply.newBuilder().setTerm(leadership.term()));
   }
 
-  private CompletableFuture<PeerFrame.Builder> forward(ForwardRequest request, String peer) {
+  private CompletableFuture<PeerFrame.Builder> forward(
+      WriteApi api, ForwardRequest request, String peer) {
     List<WriteRequest> writes = request.getWritesList();
     Deadline latest = Deadline.ofRequest(1);
     for (WriteRequest write : writes) {
@@ -293,9 +283,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
-        Futures.callAll(
-                writes.size(),
-                () -> handlers.writes().writeAll(writes, context, Futures.eventLoop()))
+        Futures.callAll(writes.size(), () -> api.writeAll(writes, context, Futures.eventLoop()))
             .stream()
             .map(
                 write ->

@@ -16,14 +16,12 @@ class DiskFullPolicyTest {
   private ClusterStatus status = ClusterStatus.getDefaultInstance();
   private DiskSpace space = DiskSpace.OK;
   private int statusQueries;
-  private final DiskFullPolicy policy =
-      new DiskFullPolicy(
-          raft,
-          () -> space,
-          () -> {
-            statusQueries++;
-            return status;
-          });
+  private final DiskFullPolicy policy = new DiskFullPolicy(raft, () -> space);
+
+  private ClusterStatus queryStatus() {
+    statusQueries++;
+    return status;
+  }
 
   private Optional<String> poll(String a, String b, String c) {
     space = a.equals("disk_full") ? DiskSpace.FULL : DiskSpace.OK;
@@ -33,7 +31,7 @@ class DiskFullPolicyTest {
             .addNodes(node("b", b))
             .addNodes(node("c", c))
             .build();
-    policy.poll();
+    policy.poll(this::queryStatus);
     return policy.rejectionReason();
   }
 
@@ -86,12 +84,12 @@ class DiskFullPolicyTest {
   void queriesMoreOftenAsTheLocalDiskFills() {
     space = DiskSpace.LOW;
     for (int i = 0; i < 100; i++) {
-      policy.poll();
+      policy.poll(this::queryStatus);
     }
     assertEquals(20, statusQueries);
     space = DiskSpace.FULL;
-    policy.poll();
-    policy.poll();
+    policy.poll(this::queryStatus);
+    policy.poll(this::queryStatus);
     assertEquals(22, statusQueries);
   }
 }

@@ -53,7 +53,7 @@ class StateRecoveryTest {
   void aLostLogSetsTheVoteFloorBeforeTheGroupOpens() throws IOException {
     applyUpTo(5);
 
-    GroupManager.recoverLog(directory, group);
+    StateRecovery.recoverLog(directory, group);
 
     assertEquals(Optional.of(new TermIndex(3, VoteFloor.UNKNOWN_INDEX)), floor());
   }
@@ -63,14 +63,14 @@ class StateRecoveryTest {
     applyUpTo(5);
     files.markInstalled(5);
 
-    GroupManager.recoverLog(directory, group);
+    StateRecovery.recoverLog(directory, group);
 
     assertEquals(Optional.empty(), floor());
   }
 
   @Test
   void aNewNodeCanStillBecomeAWitness() throws IOException {
-    GroupManager.recoverLog(directory, group);
+    StateRecovery.recoverLog(directory, group);
 
     assertEquals(Optional.empty(), floor());
     assertTrue(files.isWitness(true));

@@ -67,7 +67,7 @@ class GrpcServerTest {
   /** Creates a cluster service whose configurator echoes the JSON that it receives. */
   private static ClusterService cluster(TestGrpcServer server) {
     return new ClusterService(
-        new FakeCluster(),
+        FakeCluster::new,
         new ClusterService.NodeHandlers(
             json -> new ReplicationConfigurator.Reply(true, "", json),
             request -> PromotionReply.getDefaultInstance(),

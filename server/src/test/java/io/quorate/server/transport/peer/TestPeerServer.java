@@ -11,6 +11,7 @@ import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.ReadIndexReply;
 import io.quorate.proto.v1.NodeStatus;
@@ -77,39 +78,54 @@ public final class TestPeerServer implements AutoCloseable {
           writes.addAll(replies);
           return replies;
         };
-    PeerRequestDispatcher dispatcher =
-        new PeerRequestDispatcher(
-            group,
-            new PeerRequestHandlers(
-                write,
-                _ -> {
-                  readIndexes.add(new CompletableFuture<>());
-                  return readIndexes.getLast();
-                },
-                () -> healthy,
-                () -> NodeStatus.newBuilder().setId("status of " + group.self()).build(),
-                progress::add,
-                replicas -> {},
-                progressWanted::incrementAndGet,
-                minMatchIndexes::add,
-                leaderLost,
-                received -> {
-                  intents.add(received);
-                  intent.accept(received);
-                },
-                (requester, query) ->
-                    CompletableFuture.completedFuture(
-                        FailureReportReply.newBuilder()
-                            .setVoted(true)
-                            .setProbeResult(requester)
-                            .build()),
-                report -> {
-                  formerLeaders.add(report);
-                  return CompletableFuture.completedFuture(null);
-                },
-                step ->
-                    CompletableFuture.completedFuture(
-                        CompareReply.newBuilder().setRecords(7).build())));
+    PeerRequestDispatcher dispatcher = new PeerRequestDispatcher(group, () -> healthy);
+    dispatcher.onForwardedWrites(write);
+    dispatcher.onRequest(
+        KindCase.READ_INDEX_REQUEST,
+        (_, _) -> {
+          readIndexes.add(new CompletableFuture<>());
+          return readIndexes.getLast().thenApply(PeerFrame.newBuilder()::setReadIndex);
+        });
+    dispatcher.onRequest(
+        KindCase.STATUS_REQUEST,
+        (_, _) ->
+            CompletableFuture.completedFuture(
+                PeerFrame.newBuilder()
+                    .setStatus(NodeStatus.newBuilder().setId("status of " + group.self()))));
+    dispatcher.onRequest(
+        KindCase.FAILURE_REPORT_REQUEST,
+        (peer, _) ->
+            CompletableFuture.completedFuture(
+                PeerFrame.newBuilder()
+                    .setFailureReport(
+                        FailureReportReply.newBuilder().setVoted(true).setProbeResult(peer))));
+    dispatcher.onRequest(
+        KindCase.FORMER_LEADER,
+        (_, frame) -> {
+          formerLeaders.add(frame.getFormerLeader());
+          return CompletableFuture.completedFuture(
+              PeerFrame.newBuilder().setFailureReport(FailureReportReply.getDefaultInstance()));
+        });
+    dispatcher.onRequest(
+        KindCase.COMPARE,
+        (_, _) ->
+            CompletableFuture.completedFuture(
+                PeerFrame.newBuilder().setCompareReply(CompareReply.newBuilder().setRecords(7))));
+    dispatcher.onNotification(KindCase.PROGRESS, (_, frame) -> progress.add(frame.getProgress()));
+    dispatcher.onNotification(KindCase.REPLICAS, (_, _) -> {});
+    dispatcher.onNotification(
+        KindCase.PROGRESS_REQUEST, (_, _) -> progressWanted.incrementAndGet());
+    dispatcher.onNotification(
+        KindCase.MIN_MATCH_INDEX,
+        (_, frame) -> minMatchIndexes.add(frame.getMinMatchIndex().getMatchIndex()));
+    dispatcher.onNotification(
+        KindCase.LEADER_LOST, (peer, frame) -> leaderLost.accept(peer, frame.getLeaderLost()));
+    dispatcher.onNotification(
+        KindCase.LEADERSHIP_INTENT,
+        (_, frame) -> {
+          intents.add(frame.getLeadershipIntent());
+          intent.accept(frame.getLeadershipIntent());
+        });
     try {
       return NettyServerBuilder.forAddress(new InetSocketAddress("localhost", onPort))
           .directExecutor()

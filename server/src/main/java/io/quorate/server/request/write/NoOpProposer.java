@@ -1,11 +1,10 @@
-package io.quorate.server.node.group;
+package io.quorate.server.request.write;
 
 import io.quorate.command.Command;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
-import io.quorate.server.request.write.Proposer;
 import java.time.Duration;
 import java.util.stream.Stream;
 

@@ -1,4 +1,4 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.membership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.AppliedCommand;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * reported as successful immediately. This class then owns the command: it retries the command if
  * it was definitely not applied, and logs a warning if it fails permanently.
  */
-final class MembershipProposals implements Proposals {
+public final class MembershipProposals implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipProposals.class);
   private static final int MAX_ATTEMPTS = 20;
 
@@ -47,7 +47,7 @@ final class MembershipProposals implements Proposals {
    * @param term the current term; commands are retried only in the term in which they were proposed
    * @param retries runs a task after the delay between attempts
    */
-  MembershipProposals(
+  public MembershipProposals(
       Proposals log, BooleanSupplier lacksReplicas, LongSupplier term, Executor retries) {
     this.log = log;
     this.lacksReplicas = lacksReplicas;

@@ -1,4 +1,4 @@
-package io.quorate.server.node.group;
+package io.quorate.server.request.write;
 
 import io.quorate.command.Command;
 import io.quorate.command.Limits;
@@ -6,7 +6,6 @@ import io.quorate.engine.Engine;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
-import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,7 @@
-package io.quorate.server.node.group;
+package io.quorate.server.replication.snapshot;
 
 import io.quorate.engine.Engine;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.replication.snapshot.CheckpointFactory;
-import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.StateCheckpoints;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Checkpoint;
@@ -17,7 +14,7 @@ import java.util.function.BiFunction;
  * Creates checkpoints of this node's state for other nodes to download. A witness receives a
  * checkpoint without data, and can only provide such a checkpoint itself.
  */
-final class SnapshotSource {
+public final class SnapshotSource {
   private final LocalState state;
   private final SearchIndexes indexes;
   private final boolean witness;
@@ -27,7 +24,7 @@ final class SnapshotSource {
    *
    * @param witness whether this node is a witness and therefore has no data
    */
-  SnapshotSource(LocalState state, SearchIndexes indexes, boolean witness) {
+  public SnapshotSource(LocalState state, SearchIndexes indexes, boolean witness) {
     this.state = state;
     this.indexes = indexes;
     this.witness = witness;
@@ -39,7 +36,7 @@ final class SnapshotSource {
    *
    * @param checkpointer the function that creates a checkpoint with data in the given directory
    */
-  CheckpointFactory factory(BiFunction<Engine, Path, Checkpoint> checkpointer) {
+  public CheckpointFactory factory(BiFunction<Engine, Path, Checkpoint> checkpointer) {
     return new StateCheckpoints(
         (target, reader) ->
             createCheckpoint(target, CheckpointServer.isForWitness(reader), checkpointer),

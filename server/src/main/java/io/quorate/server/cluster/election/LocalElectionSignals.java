@@ -1,6 +1,5 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.election;
 
-import io.quorate.server.cluster.election.ElectionSignals;
 import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.raft.LeaderHistory;
@@ -18,7 +17,7 @@ import java.util.Optional;
  * @param before how long before the observed loss of leadership a stall may have ended and still
  *     count as its cause
  */
-record LocalElectionSignals(RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
+public record LocalElectionSignals(RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
     implements ElectionSignals {
   private LeaderHistory history() {
     return replicator.elections().history();

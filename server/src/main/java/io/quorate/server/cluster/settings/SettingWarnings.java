@@ -1,4 +1,4 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.settings;
 
 import io.quorate.cluster.Settings;
 import io.quorate.proto.v1.ReplicationModeStatus;
@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Finds the settings that the operator has configured on this node but that are not in effect,
  * because the cluster's own state overrides them. Default values never cause a warning.
  */
-final class SettingWarnings {
-  static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
+public final class SettingWarnings {
+  public static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingWarnings.class);
 
@@ -43,7 +43,7 @@ final class SettingWarnings {
    * @param writeQuorum the replication mode in effect, or empty in consensus mode
    * @param replicated the replicated settings, or empty while the state is closed
    */
-  SettingWarnings(
+  public SettingWarnings(
       NodeConfig config,
       Consensus replicator,
       boolean witness,
@@ -60,7 +60,7 @@ final class SettingWarnings {
    * Returns a warning for each configured setting that is not in effect, including the command that
    * changes it. Thread-safe.
    */
-  List<String> current() {
+  public List<String> current() {
     List<String> warnings = new ArrayList<>();
     if (witness != (config.node().role() == IntendedRole.WITNESS)) {
       warnings.add(
@@ -83,7 +83,7 @@ final class SettingWarnings {
    * Logs each warning once, but only after two consecutive calls have found it, because startup
    * causes transient false warnings.
    */
-  void logChanges() {
+  public void logChanges() {
     List<String> now = current();
     logged.retainAll(now);
     now.stream().filter(previous::contains).filter(logged::add).forEach(LOG::warn);

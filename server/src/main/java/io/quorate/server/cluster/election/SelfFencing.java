@@ -1,7 +1,6 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.election;
 
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.server.cluster.election.IntentPublisher;
 import io.quorate.server.cluster.stall.DiskStalls;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.ratis.RatisGroup;
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * its peers, and it rejoins when the disk recovers. Messages are logged last, because the log file
  * may be on the same disk.
  */
-record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher publisher)
+public record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher publisher)
     implements DiskWatchdog.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(SelfFencing.class);
 
@@ -42,7 +41,7 @@ record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher pub
    * Announces that this leader resigns without a successor, so that the other members start an
    * election immediately. Does nothing on a follower.
    */
-  static void resign(
+  public static void resign(
       RatisGroup replicator, IntentPublisher publisher, String trigger, String reason) {
     Leadership leadership = replicator.leadership();
     if (leadership.isLeader()) {

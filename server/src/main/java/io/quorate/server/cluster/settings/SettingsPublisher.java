@@ -1,4 +1,4 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.settings;
 
 import io.quorate.cluster.Settings;
 import io.quorate.command.Command;

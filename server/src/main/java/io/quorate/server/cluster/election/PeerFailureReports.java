@@ -1,12 +1,10 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.election;
 
 import io.quorate.proto.internal.v1.FailureReportReply;
 import io.quorate.proto.internal.v1.FailureReportRequest;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.TermLeader;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.cluster.election.FailureReport;
-import io.quorate.server.cluster.election.FailureReports;
 import io.quorate.server.cluster.failover.FastFailover;
 import io.quorate.server.cluster.failover.ProbeResult;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
@@ -24,7 +22,7 @@ import java.util.concurrent.Executor;
  * Collects what this node and the other voters observe of a former leader's process, by querying
  * the voters over the peer connections.
  */
-record PeerFailureReports(
+public record PeerFailureReports(
     RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
     implements FailureReports {
   private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
@@ -92,7 +90,8 @@ record PeerFailureReports(
    * Responds to a new leader's query with this node's vote, its probe of the former leader, and the
    * leaders it knows of in earlier terms.
    */
-  CompletableFuture<FailureReportReply> handleQuery(String requester, FailureReportRequest query) {
+  public CompletableFuture<FailureReportReply> handleQuery(
+      String requester, FailureReportRequest query) {
     return CompletableFuture.supplyAsync(
         () -> {
           boolean voted =

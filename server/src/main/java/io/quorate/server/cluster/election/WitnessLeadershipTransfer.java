@@ -1,7 +1,6 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.election;
 
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.server.cluster.election.IntentPublisher;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
@@ -21,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>A witness is elected only when no other member has the newest log. Raft sends the missing
  * entries to the target before the transfer, and the cluster accepts no writes until then.
  */
-final class WitnessLeadershipTransfer implements AutoCloseable {
+public final class WitnessLeadershipTransfer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WitnessLeadershipTransfer.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -44,7 +43,7 @@ final class WitnessLeadershipTransfer implements AutoCloseable {
    *
    * @param isWitness tests whether a member is also a witness
    */
-  WitnessLeadershipTransfer(
+  public WitnessLeadershipTransfer(
       Replicator replicator, Predicate<String> isWitness, IntentPublisher publisher) {
     this.replicator = replicator;
     this.isWitness = isWitness;

@@ -1,4 +1,4 @@
-package io.quorate.server.node.group;
+package io.quorate.server.cluster.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

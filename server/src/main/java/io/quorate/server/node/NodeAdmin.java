@@ -1,0 +1,174 @@
+package io.quorate.server.node;
+
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.cluster.bootstrap.Bootstrap;
+import io.quorate.server.cluster.election.LeadershipHooks;
+import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.Waits;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.node.group.Group;
+import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.replication.promotion.PromotionAcceptor;
+import io.quorate.server.replication.promotion.PromotionCoordinator;
+import io.quorate.server.replication.promotion.PromotionParticipant;
+import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.transport.grpc.ClusterService;
+import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.rpc.StatusMapper;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the administrative requests that concern this node itself and must work while its group is
+ * closed: promotions, resyncs, rolled-back writes and replication settings. Thread-safe.
+ */
+final class NodeAdmin {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeAdmin.class);
+  private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
+
+  final RollbackStore rollbacks;
+  final ReplicationConfigurator configurator;
+  final LeadershipHooks hooks;
+
+  private final NodeProfile profile;
+  private final DataDirectory directory;
+  private final ServingState serving;
+  private final ResyncTask resync;
+  private volatile @Nullable PromotionAcceptor promotionAcceptor;
+  private volatile @Nullable PromotionCoordinator promotionCoordinator;
+
+  NodeAdmin(
+      NodeConfig config,
+      NodeProfile profile,
+      DataDirectory directory,
+      ServingState serving,
+      Resources resources) {
+    this.profile = profile;
+    this.directory = directory;
+    this.serving = serving;
+    this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
+    this.configurator = new ReplicationConfigurator(config, serving::role);
+    this.resync = resources.add(new ResyncTask(serving::member, directory, config));
+    this.hooks =
+        resources.add(
+            new LeadershipHooks(
+                config.replication().onPromotion(),
+                config.replication().onDemotion(),
+                profile,
+                directory.promotedMarker(),
+                serving::observeRole));
+  }
+
+  /**
+   * Starts serving promotion requests and tries to open the group in the latest epoch.
+   *
+   * @param halt halts this node persistently with the given cause, and returns the recorded reason
+   * @return the running watcher, which retries if the group could not be opened and follows later
+   *     epochs; the caller must close it
+   */
+  EpochWatcher enterLatestEpoch(
+      PromotionParticipant participant,
+      PromotionClient client,
+      Bootstrap bootstrap,
+      UnaryOperator<String> halt)
+      throws IOException, InterruptedException {
+    PromotionAcceptor acceptor = new PromotionAcceptor(profile.name(), directory, participant);
+    PromotionCoordinator promotions =
+        new PromotionCoordinator(
+            acceptor, profile.address(directory.nodeId()), client, bootstrap::rejoin);
+    promotionAcceptor = acceptor;
+    promotionCoordinator = promotions;
+    try {
+      if (!promotions.followLatest()) {
+        acceptor.open();
+      }
+    } catch (RequestException e) {
+      if (e.error().getCode() == ErrorCode.REFUSED) {
+        throw StartupException.retired(
+            directory.removalReason().orElseGet(() -> halt.apply(e.error().getMessage())));
+      }
+      LOG.warn("cannot enter the latest epoch yet: {}", e.error().getMessage());
+    } catch (IOException e) {
+      if (directory.formerGroup().isEmpty()) {
+        throw e;
+      }
+      LOG.warn("cannot enter the latest epoch yet", e);
+    }
+    return new EpochWatcher(
+        acceptor,
+        promotions,
+        cause -> {
+          var _ = halt.apply(cause);
+        },
+        serving::isFinished);
+  }
+
+  /** Creates the gRPC Cluster service, which passes all other requests to the supplied API. */
+  ClusterService clusterService(Supplier<ClusterApi> api, StatusMapper errors) {
+    return new ClusterService(
+        api,
+        new ClusterService.NodeHandlers(
+            configurator::configure, this::promote, rollbacks::handle, this::resync),
+        errors);
+  }
+
+  PromotionReply promote(PromotionRequest request) {
+    PromotionCoordinator promotions = promotionCoordinator;
+    String cause = serving.retiredReason().orElse(null);
+    if (promotions == null || cause != null) { // the client can retry on another node
+      throw RequestException.unavailable(cause == null ? serving.waitingFor() : cause);
+    }
+    PromotionReply reply = promotions.promote(request);
+    if (!request.getMode().isEmpty()) {
+      // The leader is ready before all replicas that the new mode needs have entered the epoch.
+      Waits.until(
+          () ->
+              serving
+                  .member()
+                  .map(Group::clusterStatus)
+                  .filter(ClusterStatus::getWritable)
+                  .map(ClusterStatus::getReplication)
+                  .filter(quorum -> quorum.getMembers() >= quorum.getDesiredMembers())
+                  .isPresent(),
+          Deadline.after(MODE_CHANGE_TIMEOUT));
+    }
+    return reply;
+  }
+
+  private ResyncReply resync(ResyncRequest request) {
+    PromotionAcceptor acceptor = promotionAcceptor;
+    if (acceptor == null || serving.retiredReason().isPresent()) {
+      throw RequestException.unavailable(serving.waitingFor());
+    }
+    return resync.handle(request, acceptor);
+  }
+
+  PromotionStepReply onPromotionRequest(PromotionStepRequest request) {
+    if (request.getQuery().getRejoined()) {
+      hooks.repeatPromotion();
+    }
+    PromotionAcceptor acceptor = promotionAcceptor;
+    return acceptor == null
+        ? PromotionAcceptor.busy(directory, profile.name() + " is starting")
+        : acceptor.handle(request);
+  }
+}

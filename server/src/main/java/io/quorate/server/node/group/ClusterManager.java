@@ -1,0 +1,256 @@
+package io.quorate.server.node.group;
+
+import io.quorate.command.Command;
+import io.quorate.proto.internal.v1.FailureReportReply;
+import io.quorate.proto.internal.v1.FormerLeader;
+import io.quorate.proto.internal.v1.Identity;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.ClusterRegistry;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.cluster.Proposals;
+import io.quorate.server.cluster.StateClusterRegistry;
+import io.quorate.server.cluster.admin.ClusterAdmin;
+import io.quorate.server.cluster.election.DrainState;
+import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.cluster.election.FormerLeaderReporter;
+import io.quorate.server.cluster.election.LocalElectionSignals;
+import io.quorate.server.cluster.election.PeerFailureReports;
+import io.quorate.server.cluster.election.SelfFencing;
+import io.quorate.server.cluster.membership.AdmissionMonitor;
+import io.quorate.server.cluster.membership.JoinService;
+import io.quorate.server.cluster.membership.MembershipAdmin;
+import io.quorate.server.cluster.membership.MembershipProposals;
+import io.quorate.server.cluster.membership.MembershipReconciler;
+import io.quorate.server.cluster.membership.PeerHealth;
+import io.quorate.server.cluster.membership.Reconfiguration;
+import io.quorate.server.cluster.membership.Registration;
+import io.quorate.server.cluster.stall.DiskStalls;
+import io.quorate.server.cluster.stall.PauseMonitor;
+import io.quorate.server.cluster.stall.StallDiagnosis;
+import io.quorate.server.cluster.status.LocalStatus;
+import io.quorate.server.cluster.status.StatusService;
+import io.quorate.server.concurrent.BlockingTasks;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.request.write.Proposer;
+import io.quorate.server.storage.disk.DiskWatchdog;
+import io.quorate.server.transport.peer.RemoteClusterClient;
+import io.quorate.server.transport.peer.StatusClient;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the membership, election history and status components behind the cluster API. */
+final class ClusterManager implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
+  private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
+
+  final JoinService joinService;
+  final LocalStatus localStatus;
+  final ClusterAdmin api;
+
+  private final GroupCore core;
+  private final RatisGroup replicator;
+  private final GroupLeadership leadership;
+  private final DiskStalls stalls = new DiskStalls();
+  private final LocalElectionSignals signals;
+  private final BlockingTasks threads;
+  private final Registration registration;
+  private final MembershipReconciler reconciler;
+  private final AdmissionMonitor admission;
+  private final DrainState drain;
+  private final ElectionRecorder elections;
+
+  ClusterManager(
+      GroupCore core,
+      GroupLeadership leadership,
+      RequestPipeline requests,
+      ConsistencyChecks checks) {
+    this.core = core;
+    this.replicator = core.replicator;
+    this.leadership = leadership;
+    this.signals =
+        new LocalElectionSignals(
+            replicator,
+            new StallDiagnosis(
+                core.resources.add(
+                    new PauseMonitor(core.config.raft().electionTimeoutMin().dividedBy(2))),
+                stalls),
+            core.config.raft().electionTimeoutMax().multipliedBy(2));
+    PeerFailureReports failureReports =
+        new PeerFailureReports(
+            replicator,
+            core.failover,
+            core.peerConnections,
+            core.resources.add(new BlockingTasks("quorate-election-")));
+    this.threads = new BlockingTasks("topology-");
+    NodeProfile profile = core.node.profile();
+    PeerHealth health = leadership.health;
+    ClusterRegistry registry = new StateClusterRegistry(core.state::view);
+    Proposals proposals = newProposals(core, requests);
+    Reconfiguration reconfiguration = new Reconfiguration(replicator);
+    this.registration =
+        new Registration(
+            replicator,
+            registry,
+            proposals,
+            health,
+            leadership.self,
+            requests.inSyncSet::hasPrimary);
+    this.reconciler =
+        new MembershipReconciler(
+            replicator, reconfiguration, registration, health, proposals, core.versions);
+    this.admission =
+        new AdmissionMonitor(
+            profile, replicator, health, core.node.helloClient(), leadership.self, this::onRemoved);
+    this.joinService =
+        new JoinService(profile, replicator, health, registration, reconciler, threads);
+    this.drain = new DrainState(replicator, leadership.transfer);
+    this.elections =
+        new ElectionRecorder(
+            replicator,
+            registry,
+            proposals,
+            signals,
+            leadership.intents,
+            failureReports,
+            InstantSource.system(),
+            threads);
+    this.localStatus =
+        new LocalStatus(
+            profile,
+            replicator,
+            core.state,
+            drain::isDraining,
+            reconciler::pendingReasons,
+            new MemberDetails(core, checks.checker)::addTo);
+    this.api =
+        new ClusterAdmin(
+            replicator,
+            new StatusService(
+                profile.cluster(), replicator, localStatus, new StatusClient(core.peerConnections)),
+            elections,
+            leadership.transfer,
+            drain,
+            new MembershipAdmin(
+                replicator, reconfiguration, registration, reconciler, health, proposals),
+            new RemoteClusterClient(core.node.members()),
+            checks.scrub::handle);
+    registerPeerHandlers(failureReports);
+    core.statusFields.add(
+        status -> status.addAllWaitingReplacements(joinService.waitingReplacements()));
+  }
+
+  private static Proposals newProposals(GroupCore core, RequestPipeline requests) {
+    return new MembershipProposals(
+        command -> {
+          if (command instanceof Command.RegisterNode node) {
+            core.memberCache.onRegistrationProposed(node);
+          }
+          return core.proposer
+              .propose(command, Deadline.after(GroupCore.PROPOSAL_TIMEOUT))
+              .thenApply(Proposer.ProposalResult::applied);
+        },
+        requests::lacksReplicas,
+        () -> core.replicator.leadership().term(),
+        CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
+  }
+
+  private void registerPeerHandlers(PeerFailureReports failureReports) {
+    core.dispatcher.onRequest(
+        KindCase.STATUS_REQUEST,
+        (_, _) ->
+            CompletableFuture.completedFuture(PeerFrame.newBuilder().setStatus(localStatus.get())));
+    core.dispatcher.onRequest(
+        KindCase.FAILURE_REPORT_REQUEST,
+        (peer, frame) ->
+            failureReports
+                .handleQuery(peer, frame.getFailureReportRequest())
+                .thenApply(PeerFrame.newBuilder()::setFailureReport));
+    core.dispatcher.onRequest(
+        KindCase.FORMER_LEADER,
+        (_, frame) ->
+            elections
+                .amend(frame.getFormerLeader())
+                .thenApply(
+                    _ ->
+                        PeerFrame.newBuilder()
+                            .setFailureReport(FailureReportReply.getDefaultInstance())));
+  }
+
+  /** Starts the background tasks. Must be called after the Ratis division has started. */
+  void start() throws IOException {
+    core.node.hello().onGroupStarted(replicator, this::onHello);
+    reconciler.start();
+    admission.start();
+    elections.start();
+    core.resources.add(
+        DiskWatchdog.of(
+            core.config.node().dataDir(),
+            core.config.disk().stallTimeout(),
+            new SelfFencing(replicator, stalls, leadership)));
+    FormerLeaderReporter report =
+        new FormerLeaderReporter(
+            replicator,
+            signals,
+            elections,
+            () -> replicator.fenceReason().isEmpty(),
+            this::report,
+            System::nanoTime);
+    core.resources.add(new PeriodicTask("quorate-report", REPORT_INTERVAL, report::poll));
+  }
+
+  private void onHello(Identity from) {
+    core.registry.onAnnouncement(PeerAddress.of(from));
+    if (replicator.leadership().ready()) {
+      threads.execute(
+          () -> {
+            try {
+              registration.onHello(from);
+            } catch (RequestException e) {
+              LOG.debug(
+                  "could not update the registration of {} after its Hello request: {}",
+                  from.getName(),
+                  e.getMessage());
+            }
+          });
+    }
+  }
+
+  /** Stops serving after the cluster has reported that it removed this node. */
+  private void onRemoved(String reason) {
+    try {
+      core.node.directory().markRemoved(reason);
+    } catch (UncheckedIOException e) { // the leader repeats this at the next start
+      LOG.warn("failed to record this node's removal in its data directory", e);
+    }
+    core.state.retire(reason);
+    core.node.onRemoved().accept(reason);
+  }
+
+  private CompletableFuture<Void> report(String leader, FormerLeader report) {
+    return core.peerConnections
+        .request(
+            leader,
+            PeerFrame.newBuilder().setFormerLeader(report).build(),
+            Deadline.after(Deadline.DEFAULT))
+        .thenAccept(reply -> {});
+  }
+
+  @Override
+  public void close() {
+    admission.close();
+    reconciler.close();
+    drain.close();
+    threads.close();
+  }
+}

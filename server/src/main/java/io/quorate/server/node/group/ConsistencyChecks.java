@@ -1,0 +1,85 @@
+package io.quorate.server.node.group;
+
+import io.quorate.command.Command;
+import io.quorate.proto.internal.v1.CompareReply;
+import io.quorate.proto.internal.v1.CompareRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.replication.consistency.ConsistencyChecker;
+import io.quorate.server.replication.consistency.ScrubCoordinator;
+import io.quorate.server.replication.consistency.ScrubSnapshot;
+import io.quorate.server.request.write.Proposer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Runs the digest comparisons and scrubs that verify that all members have the same data. */
+final class ConsistencyChecks {
+  private static final Duration COMPARE_TIMEOUT = Duration.ofSeconds(30);
+
+  final ConsistencyChecker checker;
+  final ScrubCoordinator scrub;
+
+  private final GroupCore core;
+  private final ScrubSnapshot scrubSnapshot;
+
+  ConsistencyChecks(GroupCore core, GroupLeadership leadership) {
+    this.core = core;
+    this.checker =
+        core.resources.add(
+            new ConsistencyChecker(
+                core.replicator,
+                core.state,
+                this::proposeDigestMark,
+                leadership::haltForWrongData,
+                core.config.replication().corruptCheckInterval(),
+                System::nanoTime));
+    this.scrubSnapshot =
+        core.resources.add(new ScrubSnapshot(core.state, leadership::haltForWrongData));
+    this.scrub =
+        core.resources.add(
+            new ScrubCoordinator(
+                core.replicator,
+                core.state,
+                this::compare,
+                this::proposeDigestMark,
+                checker,
+                core.config.scrub().interval(),
+                scrubSnapshot,
+                core.memberCache::isWitness));
+
+    core.dispatcher.onRequest(
+        KindCase.COMPARE,
+        (_, frame) ->
+            scrubSnapshot
+                .handle(frame.getCompare())
+                .thenApply(PeerFrame.newBuilder()::setCompareReply));
+    core.metrics.divergence(() -> checker.dispute().isPresent() || core.state.haltReason() != null);
+  }
+
+  void start() {
+    checker.start();
+    core.onTick(scrubSnapshot);
+  }
+
+  /**
+   * Proposes a digest mark, at which every member records its state digest. The future completes
+   * with the index of the entry.
+   */
+  private CompletableFuture<Long> proposeDigestMark() {
+    return core.proposer
+        .propose(new Command.DigestMark(), Deadline.after(GroupCore.PROPOSAL_TIMEOUT))
+        .thenApply(Proposer.ProposalResult::entryIndex);
+  }
+
+  private CompletableFuture<CompareReply> compare(String member, CompareRequest step) {
+    return member.equals(core.replicator.self())
+        ? scrubSnapshot.handle(step)
+        : core.peerConnections
+            .request(
+                member,
+                PeerFrame.newBuilder().setCompare(step).build(),
+                Deadline.after(COMPARE_TIMEOUT))
+            .thenApply(PeerFrame::getCompareReply);
+  }
+}

@@ -1,0 +1,94 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.internal.v1.Identity;
+import io.quorate.proto.internal.v1.LeadershipIntent;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.server.cluster.election.IntentPublisher;
+import io.quorate.server.cluster.election.LeadershipIntents;
+import io.quorate.server.cluster.election.LeadershipTransfer;
+import io.quorate.server.cluster.election.SelfFencing;
+import io.quorate.server.cluster.election.TransferTargets;
+import io.quorate.server.cluster.membership.PeerHealth;
+import io.quorate.server.cluster.status.StatusProbe;
+import io.quorate.server.transport.peer.StatusClient;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives up leadership, whether on request, at shutdown or because of a fault, and exchanges the
+ * announcements of such changes with the other members. Thread-safe.
+ */
+final class GroupLeadership implements IntentPublisher {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupLeadership.class);
+
+  final LeadershipIntents intents = new LeadershipIntents();
+  final Supplier<Identity> self;
+  final PeerHealth health;
+  final LeadershipTransfer transfer;
+
+  private final GroupCore core;
+
+  GroupLeadership(GroupCore core) {
+    this.core = core;
+    NodeContext node = core.node;
+    StatusProbe probe = new StatusClient(core.peerConnections);
+    this.self =
+        () -> node.profile().identity(node.directory().nodeId(), node.directory().isRejoining());
+    this.health =
+        new PeerHealth(
+            core.replicator,
+            node.helloClient(),
+            probe,
+            self,
+            core.config.membership().replaceAfter());
+    this.transfer =
+        new LeadershipTransfer(
+            core.replicator, new TransferTargets(core.replicator, health, probe), this);
+
+    core.dispatcher.onNotification(
+        KindCase.LEADER_LOST,
+        (peer, frame) -> core.failover.onLeaderLostReport(peer, frame.getLeaderLost()));
+    core.dispatcher.onNotification(
+        KindCase.LEADERSHIP_INTENT,
+        (_, frame) -> {
+          intents.add(frame.getLeadershipIntent());
+          core.failover.onLeadershipIntent(frame.getLeadershipIntent());
+        });
+  }
+
+  @Override
+  public void announce(LeadershipIntent intent) {
+    intents.add(intent);
+    PeerFrame frame = PeerFrame.newBuilder().setLeadershipIntent(intent).build();
+    core.replicator
+        .otherMemberIds()
+        .forEach(peer -> core.peerConnections.sendNotification(peer, frame));
+  }
+
+  /**
+   * Halts this node because its data is wrong, after transferring leadership if it is the leader.
+   * Returns false without halting if the transfer fails.
+   */
+  boolean haltForWrongData(String reason) {
+    if (!transfer.tryStepDown("differs", core.config.election().transferTimeout())) {
+      return false;
+    }
+    core.halt(reason);
+    return true;
+  }
+
+  /** Transfers leadership to another voter, or resigns if the transfer times out. */
+  void transferBeforeShutdown(Duration timeout) {
+    if (core.isLeader() && core.replicator.membership().allVoters().count() > 1) {
+      if (transfer.tryStepDown("stop", timeout)) {
+        LOG.info("transferred leadership");
+      } else {
+        SelfFencing.resign(core.replicator, this, "stop", "shutting down");
+        LOG.info("leadership transfer timed out; the other members will hold an election");
+      }
+    }
+  }
+}

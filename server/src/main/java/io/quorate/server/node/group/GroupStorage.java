@@ -1,0 +1,131 @@
+package io.quorate.server.node.group;
+
+import io.quorate.engine.Engine;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.raft.ratis.DivisionSupervisor;
+import io.quorate.server.raft.ratis.LogPurger;
+import io.quorate.server.raft.ratis.log.LocalLog;
+import io.quorate.server.raft.ratis.log.LogRetention;
+import io.quorate.server.raft.ratis.log.OperationRetention;
+import io.quorate.server.replication.monitor.MinMatchIndex;
+import io.quorate.server.replication.snapshot.CheckpointInstaller;
+import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotSource;
+import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.storage.index.SearchIndexes;
+import io.quorate.server.storage.state.StateFlusher;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+
+/** Flushes the state, purges the log, and serves and downloads checkpoints. */
+final class GroupStorage {
+  private static final Duration PURGE_INTERVAL = Duration.ofSeconds(2);
+
+  /** The source of checkpoints for members that need entries which the log no longer has. */
+  final CheckpointServer.Origin checkpoints;
+
+  private final GroupCore core;
+  private final MinMatchIndex minMatchIndex;
+  private final LocalLog log;
+
+  GroupStorage(GroupCore core, SearchIndexes indexes) {
+    this.core = core;
+    this.minMatchIndex =
+        new MinMatchIndex(
+            core.replicator,
+            core.replicator.log()::commonMatchIndex,
+            core.peerConnections,
+            System::nanoTime);
+    LogRetention retention =
+        LogRetention.of(
+            core.config.raft().logRetentionBytes(),
+            core.config.raft().logRetentionTime(),
+            core.config.raft().logSegmentSize());
+    this.log =
+        new LocalLog(
+            core.directory.log(),
+            () -> core.isDiskFull() ? retention.forFullDisk() : retention,
+            minMatchIndex::index);
+    SnapshotSource snapshots = new SnapshotSource(core.state, indexes, core.witness);
+    this.checkpoints =
+        new CheckpointServer.Origin(
+            snapshots.factory(Engine::checkpoint),
+            snapshots.factory(Engine::compactedCheckpoint),
+            () -> core.replicator.log().startIndex() - 1);
+
+    core.dispatcher.onNotification(
+        KindCase.MIN_MATCH_INDEX,
+        (_, frame) -> minMatchIndex.onLeaderUpdate(frame.getMinMatchIndex().getMatchIndex()));
+    core.statusFields.add(this::addStatus);
+    core.metrics.openViews(() -> core.state.query(Engine::openViews).orElse(0));
+    core.metrics.snapshots(
+        core.node.checkpointBytesSent(),
+        core.fetcher::downloadedBytes,
+        () -> core.fetcher.stats().fullSyncs());
+  }
+
+  void startFlusher() {
+    core.resources.add(
+        new StateFlusher(
+            core.state,
+            core.config.state().flushBytes(),
+            core.config.state().flushInterval(),
+            core.node.disk()::spareBytes));
+    core.onTick(minMatchIndex);
+  }
+
+  void startPurger() {
+    OperationRetention retention =
+        new OperationRetention(
+            core.config.replication().logSize(),
+            () -> core.state.applied().index(),
+            core::operations);
+    core.resources.add(
+        new LogPurger(
+            core.replicator,
+            core.state,
+            PURGE_INTERVAL,
+            durable -> log.purgeableIndex(durable, retention.purgeableUpTo())));
+  }
+
+  /** Implements {@link Group#copyFrom}. */
+  void copyFrom(String source) throws IOException, InterruptedException {
+    StagedCheckpoint fetched;
+    try {
+      fetched = core.fetcher.fetch(List.of(source), core.replicator.groupId(), 0).get();
+    } catch (ExecutionException e) {
+      throw new IOException(String.valueOf(e.getCause()), e);
+    }
+    if (core.isLeader()) { // the copy lacks writes acknowledged since
+      CheckpointInstaller.delete(fetched);
+      throw new IOException("this node has become the leader and keeps its data");
+    }
+    long copied = fetched.manifest().position().index();
+    if (copied < core.replicator.log().startIndex() - 1) {
+      CheckpointInstaller.delete(fetched);
+      throw new IOException(
+          "the log no longer reaches back to the copy because of heavy writes during the resync;"
+              + " retry when the write load is lower");
+    }
+    core.recovery.markUnusable(
+        "the replacement of this node's data has not finished. "
+            + DivisionSupervisor.RESYNC_ADVICE);
+  }
+
+  private void addStatus(NodeStatus.Builder status) {
+    var transfers = core.fetcher.stats();
+    if (transfers.bytesTotal() > 0) {
+      status.setCheckpointBytes(transfers.bytesTotal());
+    }
+    status
+        .setReplicationLogSize(core.config.replication().logSize())
+        .setLogStartIndex(Math.max(0, core.replicator.log().startIndex()))
+        .setLogBytes(log.bytes())
+        .setLogBytesReceived(core.replicator.log().bytesReceived())
+        .setBytesReceived(core.fetcher.downloadedBytes())
+        .setFullSyncs(transfers.fullSyncs());
+  }
+}

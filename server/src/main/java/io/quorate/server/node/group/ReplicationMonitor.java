@@ -1,0 +1,124 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.internal.v1.Progress;
+import io.quorate.proto.internal.v1.Replicas;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.cluster.status.ReplicaFields;
+import io.quorate.server.replication.consistency.ConsistencyChecker;
+import io.quorate.server.replication.monitor.ProgressReporter;
+import io.quorate.server.replication.monitor.ProgressRequester;
+import io.quorate.server.replication.monitor.ReplicaClassifier;
+import io.quorate.server.replication.monitor.ReplicaLagMonitor;
+import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
+
+/**
+ * Measures replication lag. Each replica reports its progress to the leader, which broadcasts the
+ * status of all replicas. Both messages also carry the digests and results of consistency checks.
+ */
+final class ReplicationMonitor {
+  final ReplicaStatusPublisher replicas;
+
+  private final GroupCore core;
+  private final ConsistencyChecker consistencyChecker;
+  private final ReplicaLagMonitor lagMonitor;
+  private final ProgressReporter progress;
+
+  ReplicationMonitor(GroupCore core, ConsistencyChecker consistencyChecker) {
+    this.core = core;
+    this.consistencyChecker = consistencyChecker;
+    ReplicaClassifier classifier = ReplicaClassifier.of(core.config.replication());
+    this.lagMonitor =
+        new ReplicaLagMonitor(
+            core.replicator,
+            classifier,
+            new ReplicaLagMonitor.LeaderPosition(
+                () -> core.state.applied().index(),
+                core::operations,
+                core.replicator.log()::sinceNextCommitAfter,
+                core.replicator.log()::bytesAfter,
+                core.node.ratis()::bytesSent),
+            core.memberCache::isWitness,
+            System::nanoTime);
+    this.replicas =
+        new ReplicaStatusPublisher(
+            core.replicator,
+            classifier,
+            lagMonitor,
+            core.peerConnections,
+            consistencyChecker::result,
+            core.memberCache::isWitness,
+            System::nanoTime);
+    this.progress =
+        new ProgressReporter(
+            core.replicator,
+            core.state::applied,
+            core.state::durable,
+            core::operations,
+            core.fetcher::isFetching,
+            consistencyChecker::mark,
+            core.peerConnections,
+            core.config.replication().heartbeatInterval(),
+            System::nanoTime);
+
+    core.dispatcher.onNotification(
+        KindCase.PROGRESS, (_, frame) -> onProgress(frame.getProgress()));
+    core.dispatcher.onNotification(
+        KindCase.REPLICAS, (_, frame) -> onReplicaStatuses(frame.getReplicas()));
+    core.dispatcher.onNotification(
+        KindCase.PROGRESS_REQUEST,
+        (_, _) -> {
+          core.state.suspendApplyPauses();
+          progress.onProgressRequested();
+        });
+    core.statusFields.add(this::addStatus);
+    core.metrics.replication(
+        replicas::measured,
+        core::operations,
+        core.node.ratis()::bytesSent,
+        core.replicator.log()::bytesReceived);
+    core.metrics.heartbeats(progress::heartbeats);
+    core.metrics.unreplicatedWrites(replicas::atRisk);
+  }
+
+  void start() {
+    core.onTick(progress);
+    core.onTick(replicas);
+    core.onTick(
+        new ProgressRequester(
+            core.replicator,
+            core.tracker::hasApplyWaiters,
+            core.peerConnections,
+            System::nanoTime));
+  }
+
+  private void onProgress(Progress report) {
+    core.tracker.onApplied(report.getNodeId(), report.getAppliedIndex());
+    lagMonitor.onProgress(report);
+    consistencyChecker.onProgress(report);
+  }
+
+  private void onReplicaStatuses(Replicas message) {
+    replicas.onBroadcast(message.getReplicasList());
+    consistencyChecker.onLeaderResult(message.getConsistency());
+    if (replicas.self().filter(self -> self.getLagMs() != 0).isPresent()) {
+      progress.requestResend();
+    }
+  }
+
+  private void addStatus(NodeStatus.Builder status) {
+    replicas.self().ifPresent(self -> ReplicaFields.merge(self, status));
+    replicas.atRisk().ifPresent(status::setAtRisk);
+    status.addAllReplicas(replicas.all());
+    for (String peer : core.replicator.otherMemberIds()) {
+      core.peerConnections
+          .roundTrip(peer)
+          .ifPresent(
+              time ->
+                  status
+                      .addPeerConnectionsBuilder()
+                      .setPeerId(peer)
+                      .setRoundTripUs(Math.max(1, time.toNanos() / 1000)));
+    }
+  }
+}

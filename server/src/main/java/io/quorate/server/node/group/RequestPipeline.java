@@ -1,0 +1,153 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.cluster.status.DiskFullPolicy;
+import io.quorate.server.raft.LeaderChangeNotifier;
+import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.replication.primary.InSyncSetManager;
+import io.quorate.server.request.read.CursorLimits;
+import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.request.read.ReadService;
+import io.quorate.server.request.read.WitnessReads;
+import io.quorate.server.request.write.WriteConcerns;
+import io.quorate.server.request.write.WriteForwarder;
+import io.quorate.server.request.write.WriteRejection;
+import io.quorate.server.request.write.WriteReplies;
+import io.quorate.server.request.write.WriteService;
+import io.quorate.server.request.write.WriteValidator;
+import io.quorate.server.storage.index.SearchIndexes;
+import io.quorate.server.transport.rpc.Futures;
+import io.quorate.store.CorruptStateException;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Builds the paths of client reads and writes, and decides whether writes are accepted. */
+final class RequestPipeline {
+  final InSyncSetManager inSyncSet;
+  final DiskFullPolicy diskFullPolicy;
+  final SearchIndexes indexes;
+  final ReadService reader;
+
+  private final GroupCore core;
+  private final WriteService writes;
+
+  RequestPipeline(GroupCore core) {
+    this.core = core;
+    this.diskFullPolicy = new DiskFullPolicy(core.replicator, core.node.disk()::space);
+    this.inSyncSet =
+        core.resources.add(
+            new InSyncSetManager(
+                core.replicator,
+                core.config.replication(),
+                core.versions::usable,
+                core.proposer,
+                core.state,
+                Futures.VIRTUAL_THREADS));
+    LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
+    this.writes = newWriteService(leaderChanges);
+    Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
+    ReadIndex readIndex = core.resources.add(new ReadIndex(core.replicator, core.peerConnections));
+    core.replicator.aroundTransfer(readIndex.lease()::suspend, readIndex.lease()::resume);
+    this.indexes =
+        core.resources.add(
+            new SearchIndexes(core.directory.root(), core.state, core::isDiskFull, onCorruption));
+    core.state.indexes(indexes::of);
+    this.reader =
+        core.resources.add(
+            new ReadService(
+                core.replicator,
+                core.state,
+                core.peerConnections,
+                readIndex,
+                leaderChanges,
+                core.node.profile().name(),
+                new CursorLimits(
+                    core.config.reads().maxCursors(), core.config.reads().cursorTimeout()),
+                onCorruption,
+                Futures.VIRTUAL_THREADS));
+    core.onEmptyState(reader::blockReads); // until a full sync or the log fills it
+
+    core.dispatcher.onForwardedWrites(writes);
+    core.dispatcher.onRequest(
+        KindCase.READ_INDEX_REQUEST,
+        (_, frame) ->
+            readIndex
+                .handle(frame.getReadIndexRequest())
+                .thenApply(PeerFrame.newBuilder()::setReadIndex));
+    core.statusFields.add(
+        status -> {
+          writeQuorumStatus().ifPresent(status::setReplication);
+          status.setAnswersTentatively(core.autoFailover.answersTentatively());
+        });
+    core.metrics.proposals(
+        core.proposer::queued,
+        () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
+    core.metrics.cursors(reader::pinnedScans);
+  }
+
+  private WriteService newWriteService(LeaderChangeNotifier leaderChanges) {
+    RatisGroup replicator = core.replicator;
+    return new WriteService(
+        replicator,
+        core.proposer,
+        new WriteConcerns(
+            replicator,
+            core.tracker,
+            id -> replicator.replicas().isEmpty() && core.memberCache.isIntendedVoter(id),
+            core.memberCache::isWitness,
+            core.autoFailover),
+        new WriteForwarder(
+            replicator,
+            core.peerConnections,
+            leaderChanges,
+            () -> replicator.replicas().isPresent() && !core.config.replication().forwardWrites(),
+            () -> UnreachablePrimary.check(replicator, core.peerConnections::isBroken)),
+        new WriteValidator(core.config.limits().valueBytes()),
+        new WriteReplies(replicator.groupId(), core.node.profile().name()),
+        core.versions::negotiated,
+        this::writeRejection);
+  }
+
+  KvApi api() {
+    return new KvApi(writes, core.witness ? new WitnessReads(core.replicator) : reader);
+  }
+
+  /** Returns the replication mode in effect, or empty in consensus mode. */
+  Optional<ReplicationModeStatus> writeQuorumStatus() {
+    return inSyncSet.status().or(core.autoFailover::status);
+  }
+
+  /** Returns why client writes are currently rejected, or empty if they are accepted. */
+  private Optional<WriteRejection> writeRejection() {
+    return core.autoFailover
+        .obstacle()
+        .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
+        .or(this::leaderWriteRejection);
+  }
+
+  /**
+   * Returns why the leader rejects writes, ignoring the sync quorum of automatic failover. An
+   * elected leader that lacks that quorum needs no recovery.
+   */
+  Optional<WriteRejection> leaderWriteRejection() {
+    return inSyncSet
+        .obstacle()
+        .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
+        .or(
+            () ->
+                diskFullPolicy
+                    .rejectionReason()
+                    .map(reason -> new WriteRejection(ErrorCode.DISK_FULL, reason, true)));
+  }
+
+  /** Returns whether the leader can apply no entries until more replicas are available. */
+  boolean lacksReplicas() {
+    return inSyncSet.obstacle().isPresent()
+        || (core.replicator.isBlocked() && core.autoFailover.obstacle().isPresent());
+  }
+}
