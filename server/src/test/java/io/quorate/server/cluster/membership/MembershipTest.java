@@ -380,7 +380,10 @@ class MembershipTest {
         rejectionMessage(join(twin)).contains("may come back"),
         "a new leader restarts the timeout");
     assertTrue(
-        joins.waitingReplacements().getFirst().startsWith("a new node b at elsewhere:0 is waiting"));
+        joins
+            .waitingReplacements()
+            .getFirst()
+            .startsWith("a new node b at elsewhere:0 is waiting"));
     admin.remove(B, false, soon());
     assertFalse(join(twin).hasError(), "the operator removed b");
     assertEquals(List.of(), joins.waitingReplacements());
