@@ -76,12 +76,9 @@ public interface Consensus {
     return Optional.empty();
   }
 
-  /**
-   * Returns whether, as far as this node knows, the group has a fixed primary rather than an
-   * elected leader.
-   */
-  default boolean hasPrimary() {
-    return replicas().isPresent() || (origin().lineage() != null && !origin().isElected());
+  /** Returns the replication mode that is in effect now. */
+  default CommitPolicy commitPolicy() {
+    return MajorityCommit.INSTANCE;
   }
 
   /** Returns the peer ids of all members except this node. */

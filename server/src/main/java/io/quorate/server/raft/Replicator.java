@@ -1,4 +1,18 @@
 package io.quorate.server.raft;
 
+import java.time.Duration;
+import java.util.Optional;
+
 /** The complete interface to a Raft group, for components that monitor or change its membership. */
-public interface Replicator extends Consensus, ReplicationProgress, Reconfigurable {}
+public interface Replicator extends Consensus, ReplicationProgress, Reconfigurable {
+  /** How long a peer may go without responding, unless the election timeout is longer. */
+  Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * Returns whether the peer has responded to an append recently. Meaningful only on the leader.
+   */
+  default boolean isResponsive(String peer) {
+    Optional<Duration> since = sinceLastReply(peer);
+    return since.isPresent() && since.get().compareTo(unresponsiveAfter(CONTACT_TIMEOUT)) < 0;
+  }
+}

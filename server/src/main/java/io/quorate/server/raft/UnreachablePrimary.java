@@ -17,7 +17,9 @@ public final class UnreachablePrimary {
   /** Returns the peer id of the primary that this replica follows; empty on any other node. */
   public static Optional<String> primaryOf(Consensus replica) {
     Set<String> voters = replica.membership().voters();
-    return replica.hasPrimary() && voters.size() == 1 && !voters.contains(replica.self())
+    return replica.commitPolicy().hasPrimary()
+            && voters.size() == 1
+            && !voters.contains(replica.self())
         ? voters.stream().findAny()
         : Optional.empty();
   }

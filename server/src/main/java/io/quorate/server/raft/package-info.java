@@ -3,6 +3,9 @@
  * progress and proposals. This package does not depend on Ratis; the {@code ratis} subpackage
  * implements {@link io.quorate.server.raft.Consensus} with it.
  *
+ * <p>{@link io.quorate.server.raft.CommitPolicy} represents the replication mode, and explains
+ * where a write is acknowledged in each mode.
+ *
  * <p>The safety rules of primary-replica mode are also here, as pure functions: {@link
  * io.quorate.server.raft.Quorums} decides on quorums and data loss, and {@link
  * io.quorate.server.raft.EpochHistory} determines where two histories diverge.

@@ -3,15 +3,20 @@ package io.quorate.server.cluster;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.MajorityCommit;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.PrimaryCommit;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.Role;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeReplicator implements Replicator {
   public static final Duration RECENT = Duration.ofMillis(50);
+  private static final NodeConfig.Replication PRIMARY_CONFIG =
+      config(Map.of("replication.mode", "semi-sync", "replication.role", "primary"));
 
   /** Every requested configuration change, in order, formatted as "voters | learners" by name. */
   public final List<String> changes = new CopyOnWriteArrayList<>();
@@ -63,6 +70,9 @@ public final class FakeReplicator implements Replicator {
   /** The time since this node last heard from its leader. */
   public volatile Duration leaderContactAge = Duration.ZERO;
 
+  /** Whether the group has a primary even if no in-sync set is recorded. */
+  public volatile boolean hasPrimary;
+
   /** The in-sync set, or null if the group has no primary. */
   public volatile @Nullable ReplicaSet replicas;
 
@@ -89,6 +99,20 @@ public final class FakeReplicator implements Replicator {
 
   public static PeerAddress peer(String id, String name) {
     return new PeerAddress(id, name, name + ":0", name + ":1", name + ":2");
+  }
+
+  /** Returns the replication settings of a node with the given configuration. */
+  public static NodeConfig.Replication config(Map<String, String> settings) {
+    var all = new HashMap<>(Map.of("node.name", "a", "node.data_dir", "data"));
+    all.putAll(settings);
+    return NodeConfig.load(null, Map.of(), all).replication();
+  }
+
+  @Override
+  public CommitPolicy commitPolicy() {
+    return hasPrimary || replicas != null
+        ? new PrimaryCommit(this, PRIMARY_CONFIG)
+        : MajorityCommit.INSTANCE;
   }
 
   @Override

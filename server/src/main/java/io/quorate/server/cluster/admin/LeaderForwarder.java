@@ -61,7 +61,8 @@ final class LeaderForwarder {
       throw unsent
           ? RequestException.unavailable(
               "the %s at %s is unreachable; nothing was changed"
-                  .formatted(replicator.hasPrimary() ? "primary" : "leader", address))
+                  .formatted(
+                      replicator.commitPolicy().hasPrimary() ? "primary" : "leader", address))
           : e;
     }
   }
@@ -80,10 +81,10 @@ final class LeaderForwarder {
           replicator
               .unconfirmedReason()
               .orElse(
-                  replicator.hasPrimary()
+                  replicator.commitPolicy().hasPrimary()
                       ? "there is no primary; nothing was changed"
                       : "no leader is known; a majority of the voters must be running and able to"
-                            + " reach each other"));
+                          + " reach each other"));
     }
     return address;
   }

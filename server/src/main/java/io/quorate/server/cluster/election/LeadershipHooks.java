@@ -3,6 +3,7 @@ package io.quorate.server.cluster.election;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
@@ -35,13 +36,11 @@ public final class LeadershipHooks implements AutoCloseable {
     /** This node is not the leader and knows of no leader, for example during startup. */
     Observation UNDECIDED = new NotLeading(false);
 
-    /**
-     * Observes a member of a running group.
-     *
-     * @param hasPrimary whether the group has a primary instead of an elected leader
-     * @param hasWriteQuorum whether enough replicas respond for a write to commit
-     */
-    static Observation of(Consensus group, boolean hasPrimary, boolean hasWriteQuorum) {
+    /** Observes a member of a running group. */
+    static Observation of(Consensus group) {
+      CommitPolicy policy = group.commitPolicy();
+      boolean hasPrimary = policy.hasPrimary();
+      boolean hasWriteQuorum = policy.primaryBlockedReason().isEmpty();
       long epoch = group.epoch();
       Leadership now = group.leadership();
       // A primary keeps its role when Ratis re-elects it in a new term, as it does after a pause.

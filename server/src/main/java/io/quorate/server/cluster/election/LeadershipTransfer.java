@@ -96,7 +96,7 @@ public final class LeadershipTransfer {
   }
 
   private String promotionAdvice() {
-    return replicator.hasPrimary()
+    return replicator.commitPolicy().hasPrimary()
         ? "; to make a replica the primary, use `quorate replication promote`"
         : "";
   }

@@ -30,8 +30,6 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
    */
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
-
   private final Replicator replicator;
   private final Predicate<String> isWitness;
   private final IntentPublisher publisher;
@@ -84,13 +82,7 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
     Membership membership = replicator.membership();
     return membership.voters().stream()
         .filter(id -> !id.equals(replicator.self()) && !isWitness.test(id))
-        .filter(
-            id ->
-                replicator
-                    .sinceLastReply(id)
-                    .filter(
-                        since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
-                    .isPresent())
+        .filter(replicator::isResponsive)
         .max(Comparator.comparingLong(replicator::matchIndex));
   }
 

@@ -30,7 +30,6 @@ public final class PeerHealth {
    */
   public static final long CAUGHT_UP_ENTRIES = 1000;
 
-  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replicator replicator;
@@ -75,8 +74,7 @@ public final class PeerHealth {
    * window if heartbeats are less frequent. Always true for the leader itself.
    */
   public boolean isResponsive(String id) {
-    return id.equals(replicator.self())
-        || repliedWithin(id, replicator.unresponsiveAfter(CONTACT_TIMEOUT));
+    return id.equals(replicator.self()) || replicator.isResponsive(id);
   }
 
   /**
@@ -231,10 +229,6 @@ public final class PeerHealth {
                         .handle((reply, e) -> e == null))
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(replies).join();
-  }
-
-  private boolean repliedWithin(String id, Duration limit) {
-    return replicator.sinceLastReply(id).filter(since -> since.compareTo(limit) < 0).isPresent();
   }
 
   /**

@@ -17,7 +17,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,26 +34,18 @@ public final class Registration {
   private final Proposals proposals;
   private final PeerHealth health;
   private final Supplier<Identity> self;
-  private final BooleanSupplier hasPrimary;
 
-  /**
-   * Creates the registration service.
-   *
-   * @param hasPrimary whether the group has an appointed primary instead of an elected leader
-   */
   public Registration(
       Replicator replicator,
       ClusterRegistry registry,
       Proposals proposals,
       PeerHealth health,
-      Supplier<Identity> self,
-      BooleanSupplier hasPrimary) {
+      Supplier<Identity> self) {
     this.replicator = replicator;
     this.registry = registry;
     this.proposals = proposals;
     this.health = health;
     this.self = self;
-    this.hasPrimary = hasPrimary;
   }
 
   /**
@@ -221,7 +212,7 @@ public final class Registration {
   }
 
   boolean isIntendedVoter(String id) {
-    return !hasPrimary.getAsBoolean() // a primary's replicas never vote
+    return !replicator.commitPolicy().hasPrimary() // a primary's replicas never vote
         && entry(id)
             .filter(entry -> List.of("voter", WITNESS).contains(entry.intendedRole()))
             .isPresent();
@@ -240,7 +231,7 @@ public final class Registration {
     if (!peer.getIntendedRole().equals(WITNESS)) {
       return;
     }
-    if (hasPrimary.getAsBoolean()) {
+    if (replicator.commitPolicy().hasPrimary()) {
       throw RequestException.refused(
           "a witness is only useful in elections, but this cluster has an appointed primary; enable"
               + " elections with `quorate replication auto-failover on`");

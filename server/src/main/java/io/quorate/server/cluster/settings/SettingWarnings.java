@@ -192,7 +192,9 @@ public final class SettingWarnings {
                   unit,
                   effective,
                   unit,
-                  replicator.hasPrimary() ? "replication promote --node" : "leader transfer",
+                  replicator.commitPolicy().hasPrimary()
+                      ? "replication promote --node"
+                      : "leader transfer",
                   name()));
     }
   }

@@ -98,14 +98,7 @@ final class ClusterManager implements AutoCloseable {
     ClusterRegistry registry = new StateClusterRegistry(core.state::view);
     Proposals proposals = newProposals(core, requests);
     Reconfiguration reconfiguration = new Reconfiguration(replicator);
-    this.registration =
-        new Registration(
-            replicator,
-            registry,
-            proposals,
-            health,
-            leadership.self,
-            requests.inSyncSet::hasPrimary);
+    this.registration = new Registration(replicator, registry, proposals, health, leadership.self);
     this.reconciler =
         new MembershipReconciler(
             replicator, reconfiguration, registration, health, proposals, core.versions);

@@ -222,10 +222,7 @@ public final class Group implements AutoCloseable {
   public LeadershipHooks.Observation observeRole() {
     return core.state.haltReason() != null
         ? LeadershipHooks.Observation.DEMOTED
-        : LeadershipHooks.Observation.of(
-            core.replicator,
-            requests.inSyncSet.hasPrimary(),
-            requests.inSyncSet.obstacle().isEmpty());
+        : LeadershipHooks.Observation.of(core.replicator);
   }
 
   public boolean isLeader() {
@@ -247,7 +244,7 @@ public final class Group implements AutoCloseable {
    */
   public void continueIn(GroupSpec next) throws IOException {
     checks.checker.reset();
-    core.replicator.continueIn(next);
+    core.replicator.epochs().continueIn(next);
   }
 
   /**

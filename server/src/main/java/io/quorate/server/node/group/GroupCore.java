@@ -15,13 +15,14 @@ import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.Tuning;
 import io.quorate.server.metrics.Metrics;
+import io.quorate.server.raft.AutoFailoverCommit;
+import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.ratis.DivisionSupervisor;
 import io.quorate.server.raft.ratis.NodeRegistry;
 import io.quorate.server.raft.ratis.RatisGroup;
-import io.quorate.server.replication.primary.AutoFailoverMode;
 import io.quorate.server.replication.snapshot.CheckpointFetcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.request.write.EarlyAckPolicy;
@@ -77,7 +78,6 @@ final class GroupCore {
   final DivisionSupervisor supervisor;
   final PeerConnectionManager peerConnections;
   final PeerRequestDispatcher dispatcher;
-  final AutoFailoverMode autoFailover;
   final FastFailover failover;
   final EntryVersions versions;
   final Proposer proposer;
@@ -137,9 +137,15 @@ final class GroupCore {
                 config.replication().reconnectDelay(),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));
     this.dispatcher = new PeerRequestDispatcher(replicator, () -> state.haltReason() == null);
-    this.autoFailover =
-        new AutoFailoverMode(replicator, peerConnections, memberCache, config.replication());
-    replicator.require(autoFailover);
+    replicator.useCommitPolicy(
+        new CommitPolicySelector(
+            replicator,
+            config.replication(),
+            new AutoFailoverCommit.Peers(
+                memberCache::isWitness,
+                memberCache::hasData,
+                memberCache::isIntendedVoter,
+                peerConnections::isUp)));
     this.failover =
         resources.add(
             new FastFailover(
@@ -187,7 +193,7 @@ final class GroupCore {
         metrics::entryProposed,
         ticker,
         new EarlyAckPolicy(
-            autoFailover::answersTentatively,
+            () -> replicator.commitPolicy().acknowledgesEarly(),
             (session, timeMs) ->
                 state
                     .query(engine -> engine.sessionCapacity(session, timeMs))

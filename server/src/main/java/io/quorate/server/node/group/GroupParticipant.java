@@ -6,13 +6,13 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.raft.EffectiveMode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Quorums;
 import io.quorate.server.raft.ratis.EpochLogMigration;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.raft.ratis.log.LoggedEntries;
-import io.quorate.server.replication.primary.EffectiveMode;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
@@ -156,7 +156,7 @@ public final class GroupParticipant implements PromotionParticipant {
     if (core == null || !core.isLeader()) {
       return;
     }
-    core.replicator.blockLocalAppends();
+    core.replicator.epochs().blockLocalAppends();
     Deadline deadline = Deadline.after(timeout);
     while (!deadline.isPast() && !isCaughtUp(core, replica)) {
       try {
@@ -178,7 +178,9 @@ public final class GroupParticipant implements PromotionParticipant {
   @Override
   public void seal() {
     GroupCore core = openCore().orElse(null);
-    if (core != null && !(core.replicator.hasPrimary() && core.replicator.seal())) {
+    if (core != null
+        && !(core.replicator.commitPolicy().hasRecordedPrimary()
+            && core.replicator.epochs().seal())) {
       leave(); // the group cannot be sealed while it is running
     }
   }
@@ -201,7 +203,7 @@ public final class GroupParticipant implements PromotionParticipant {
 
   @Override
   public boolean canContinueIn(GroupSpec next) {
-    return openCore().filter(core -> core.replicator.canContinueIn(next)).isPresent();
+    return openCore().filter(core -> core.replicator.epochs().canContinueIn(next)).isPresent();
   }
 
   @Override

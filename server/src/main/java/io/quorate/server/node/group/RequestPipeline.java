@@ -6,6 +6,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.UnreachablePrimary;
 import io.quorate.server.raft.ratis.RatisGroup;
@@ -28,7 +29,6 @@ import java.util.function.Consumer;
 
 /** Builds the paths of client reads and writes, and decides whether writes are accepted. */
 final class RequestPipeline {
-  final InSyncSetManager inSyncSet;
   final DiskFullPolicy diskFullPolicy;
   final SearchIndexes indexes;
   final ReadService reader;
@@ -39,15 +39,13 @@ final class RequestPipeline {
   RequestPipeline(GroupCore core) {
     this.core = core;
     this.diskFullPolicy = new DiskFullPolicy(core.replicator, core.node.disk()::space);
-    this.inSyncSet =
-        core.resources.add(
-            new InSyncSetManager(
-                core.replicator,
-                core.config.replication(),
-                core.versions::usable,
-                core.proposer,
-                core.state,
-                Futures.VIRTUAL_THREADS));
+    core.resources.add(
+        new InSyncSetManager(
+            core.replicator,
+            core.versions::usable,
+            core.proposer,
+            core.state,
+            Futures.VIRTUAL_THREADS));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
@@ -82,7 +80,7 @@ final class RequestPipeline {
     core.statusFields.add(
         status -> {
           writeQuorumStatus().ifPresent(status::setReplication);
-          status.setAnswersTentatively(core.autoFailover.answersTentatively());
+          status.setAnswersTentatively(core.replicator.commitPolicy().acknowledgesEarly());
         });
     core.metrics.proposals(
         core.proposer::queued,
@@ -98,14 +96,12 @@ final class RequestPipeline {
         new WriteConcerns(
             replicator,
             core.tracker,
-            id -> replicator.replicas().isEmpty() && core.memberCache.isIntendedVoter(id),
-            core.memberCache::isWitness,
-            core.autoFailover),
+            core.memberCache::isIntendedVoter,
+            core.memberCache::isWitness),
         new WriteForwarder(
             replicator,
             core.peerConnections,
             leaderChanges,
-            () -> replicator.replicas().isPresent() && !core.config.replication().forwardWrites(),
             () -> UnreachablePrimary.check(replicator, core.peerConnections::isBroken)),
         new WriteValidator(core.config.limits().valueBytes()),
         new WriteReplies(replicator.groupId(), core.node.profile().name()),
@@ -119,15 +115,12 @@ final class RequestPipeline {
 
   /** Returns the replication mode in effect, or empty in consensus mode. */
   Optional<ReplicationModeStatus> writeQuorumStatus() {
-    return inSyncSet.status().or(core.autoFailover::status);
+    return core.replicator.commitPolicy().status();
   }
 
   /** Returns why client writes are currently rejected, or empty if they are accepted. */
   private Optional<WriteRejection> writeRejection() {
-    return core.autoFailover
-        .obstacle()
-        .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
-        .or(this::leaderWriteRejection);
+    return rejection(core.replicator.commitPolicy().writeRejectionReason());
   }
 
   /**
@@ -135,8 +128,11 @@ final class RequestPipeline {
    * elected leader that lacks that quorum needs no recovery.
    */
   Optional<WriteRejection> leaderWriteRejection() {
-    return inSyncSet
-        .obstacle()
+    return rejection(core.replicator.commitPolicy().primaryBlockedReason());
+  }
+
+  private Optional<WriteRejection> rejection(Optional<String> missingQuorum) {
+    return missingQuorum
         .map(reason -> new WriteRejection(ErrorCode.UNAVAILABLE, reason, false))
         .or(
             () ->
@@ -147,7 +143,8 @@ final class RequestPipeline {
 
   /** Returns whether the leader can apply no entries until more replicas are available. */
   boolean lacksReplicas() {
-    return inSyncSet.obstacle().isPresent()
-        || (core.replicator.isBlocked() && core.autoFailover.obstacle().isPresent());
+    CommitPolicy policy = core.replicator.commitPolicy();
+    return policy.primaryBlockedReason().isPresent()
+        || (core.replicator.isBlocked() && policy.writeRejectionReason().isPresent());
   }
 }

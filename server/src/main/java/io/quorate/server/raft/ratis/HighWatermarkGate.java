@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,7 +90,7 @@ final class HighWatermarkGate implements AutoCloseable {
   @GuardedBy("this")
   private long lastTerm;
 
-  private volatile SyncQuorum syncQuorum = SyncQuorum.NONE;
+  private volatile Supplier<SyncQuorum> syncQuorum = () -> SyncQuorum.NONE;
   private volatile boolean hasQueuedEntries;
   private volatile @Nullable ReplicaSet replicas;
 
@@ -135,13 +136,13 @@ final class HighWatermarkGate implements AutoCloseable {
     previousInSyncSets = history.before();
   }
 
-  void require(SyncQuorum quorum) {
+  void require(Supplier<SyncQuorum> quorum) {
     syncQuorum = quorum;
   }
 
   /** Returns whether an elected leader must wait for more than the Raft majority. */
   boolean hasSyncQuorum() {
-    return syncQuorum.members() > 0;
+    return syncQuorum.get().members() > 0;
   }
 
   /** Returns whether a committed entry is waiting for more members. Takes no lock. */
@@ -308,7 +309,7 @@ final class HighWatermarkGate implements AutoCloseable {
     if (isStartingEpoch() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
       return false;
     }
-    if (first.syncTerm == lastTerm && !syncQuorum.isMetBy(storedOn(first.index))) {
+    if (first.syncTerm == lastTerm && !syncQuorum.get().isMetBy(storedOn(first.index))) {
       return false;
     }
     ReplicaSet current = replicas;

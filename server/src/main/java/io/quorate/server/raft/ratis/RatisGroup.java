@@ -4,15 +4,16 @@ import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.MajorityCommit;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Replicator;
-import io.quorate.server.raft.SyncQuorum;
 import io.quorate.server.raft.ratis.workaround.DurableAppends;
 import io.quorate.server.raft.ratis.workaround.FollowerLog;
 import io.quorate.server.raft.ratis.workaround.LowestNextIndex;
@@ -73,6 +74,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final StateMachineCallbacks callbacks;
   private final Ticker.Registration pollTask;
   private volatile GroupSpec spec;
+  private volatile Supplier<CommitPolicy> policy = () -> MajorityCommit.INSTANCE;
 
   /** The membership at the previous poll. Accessed only by the ticker thread. */
   private @Nullable Membership lastMembership;
@@ -187,11 +189,17 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Makes this node's writes wait for the given quorum while it is the leader. Call before {@link
+   * Sets the source of the replication mode, which is consensus by default. Call before {@link
    * #start}.
    */
-  public void require(SyncQuorum quorum) {
-    watermarkGate.require(quorum);
+  public void useCommitPolicy(Supplier<CommitPolicy> selector) {
+    policy = selector;
+    watermarkGate.require(() -> selector.get().syncQuorum());
+  }
+
+  @Override
+  public CommitPolicy commitPolicy() {
+    return policy.get();
   }
 
   /** Returns whether a committed entry is waiting for more members, which blocks all later ones. */
@@ -217,22 +225,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   public EpochTransition epochs() {
     return epochs;
-  }
-
-  public void blockLocalAppends() {
-    epochs.blockLocalAppends();
-  }
-
-  public boolean seal() {
-    return epochs.seal();
-  }
-
-  public boolean canContinueIn(GroupSpec next) {
-    return epochs.canContinueIn(next);
-  }
-
-  public void continueIn(GroupSpec next) throws IOException {
-    epochs.continueIn(next);
   }
 
   StateMachineCallbacks callbacks() {
@@ -336,7 +328,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
       return Optional.of(
           "the Raft log is damaged and may lack acknowledged entries (%s); waiting for a member that has them. If no member does, see `quorate %s`"
               .formatted(
-                  damage.get(), hasPrimary() ? "replication promote --plan" : "recover plan"));
+                  damage.get(),
+                  commitPolicy().hasRecordedPrimary()
+                      ? "replication promote --plan"
+                      : "recover plan"));
     }
     Leadership now = leadership();
     if (now.isLeader() || now.leader().isEmpty()) {

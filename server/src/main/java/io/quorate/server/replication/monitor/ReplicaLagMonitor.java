@@ -39,8 +39,6 @@ public final class ReplicaLagMonitor {
       LongFunction<OptionalLong> bytesAfter,
       ToLongFunction<String> bytesSent) {}
 
-  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
-
   private static final class TrackedReplica {
     final CatchUpEstimator catchUp = new CatchUpEstimator();
     final long sinceNanos;
@@ -111,7 +109,7 @@ public final class ReplicaLagMonitor {
   Optional<UnreplicatedWrites> atRisk() {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
-    List<String> reachable = others.stream().filter(this::isReachable).toList();
+    List<String> reachable = others.stream().filter(replicator::isResponsive).toList();
     // If no replica is reachable, use the unreachable ones: the entries they stored were safe when
     // contact was lost.
     List<String> candidates = reachable.isEmpty() ? others : reachable;
@@ -142,13 +140,6 @@ public final class ReplicaLagMonitor {
     }
     leader.bytesAfter().apply(highestMatchIndex).ifPresent(risk::setBytes);
     return Optional.of(risk.build());
-  }
-
-  private boolean isReachable(String id) {
-    return replicator
-        .sinceLastReply(id)
-        .filter(since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
-        .isPresent();
   }
 
   private ReplicaStatus poll(String id) {

@@ -1,4 +1,4 @@
-/** Enforces the write quorum of primary-replica mode, with and without automatic failover. */
+/** Maintains the in-sync set and the write quorum of a group that has an appointed primary. */
 @NullMarked
 package io.quorate.server.replication.primary;
 

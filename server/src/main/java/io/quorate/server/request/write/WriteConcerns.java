@@ -1,6 +1,5 @@
 package io.quorate.server.request.write;
 
-import io.quorate.command.ReplicaSet;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -8,13 +7,12 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.raft.SyncQuorum;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +36,6 @@ public final class WriteConcerns {
   private final ReplicationTracker tracker;
   private final Predicate<String> joining;
   private final Predicate<String> witness;
-  private final SyncQuorum syncQuorum;
 
   private volatile @Nullable Holders cachedHolders;
 
@@ -48,12 +45,9 @@ public final class WriteConcerns {
    */
   private record Holders(Membership membership, long index, List<String> names) {}
 
-  /**
-   * Creates an instance for a group with no witnesses and no sync quorum. With an elected leader,
-   * the default write concern is then a majority.
-   */
+  /** Creates an instance for a group with no witnesses. */
   public WriteConcerns(Consensus consensus, ReplicationTracker tracker, Predicate<String> joining) {
-    this(consensus, tracker, joining, _ -> false, SyncQuorum.NONE);
+    this(consensus, tracker, joining, _ -> false);
   }
 
   /**
@@ -63,17 +57,13 @@ public final class WriteConcerns {
    *     do not wait for such learners
    * @param witness tests whether a member is a witness, which counts toward the commit but not
    *     toward write concerns
-   * @param syncQuorum the minimum that every write must reach while the leader is chosen by
-   *     election
    */
   public WriteConcerns(
       Consensus consensus,
       ReplicationTracker tracker,
       Predicate<String> joining,
-      Predicate<String> witness,
-      SyncQuorum syncQuorum) {
+      Predicate<String> witness) {
     this.witness = witness;
-    this.syncQuorum = syncQuorum;
     this.consensus = consensus;
     this.tracker = tracker;
     this.joining = joining;
@@ -91,25 +81,7 @@ public final class WriteConcerns {
 
   /** Returns the default write concern of the current replication mode. */
   Concern defaultConcern() {
-    return consensus
-        .replicas()
-        .map(ReplicaSet::rule)
-        .map(
-            writeQuorum ->
-                writeQuorum == 1
-                    ? Concern.newBuilder().setKind(Concern.Kind.LOCAL).build()
-                    : Concern.newBuilder()
-                        .setKind(Concern.Kind.MEMBERS)
-                        .setMembers(writeQuorum)
-                        .build())
-        .orElseGet(this::electedLeaderConcern);
-  }
-
-  private Concern electedLeaderConcern() {
-    int members = syncQuorum.members();
-    return members == 0
-        ? Concern.getDefaultInstance()
-        : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(members).build();
+    return consensus.commitPolicy().defaultConcern();
   }
 
   /** Returns whether the request's own write concern requires no more than the leader's disk. */
@@ -129,7 +101,8 @@ public final class WriteConcerns {
   /** Throws {@code INVALID_ARGUMENT} if this cluster can never satisfy the write concern. */
   public void check(Concern concern) {
     if (concern.getKind() == Concern.Kind.MEMBERS) {
-      int members = Math.max(syncQuorum.members(), memberIds(consensus.membership()).size());
+      int syncQuorum = consensus.commitPolicy().syncQuorum().members();
+      int members = Math.max(syncQuorum, memberIds(consensus.membership()).size());
       if (concern.getMembers() < 1 || concern.getMembers() > members) {
         throw RequestException.invalid(
             "write concern of %d members cannot be satisfied: the cluster has %d members that store data"
@@ -148,9 +121,10 @@ public final class WriteConcerns {
   public CompletableFuture<List<String>> await(Concern concern, long index, Deadline deadline) {
     // After a leader change, a write can be applied before it has reached the sync quorum. It must
     // not be acknowledged until it has.
-    return syncQuorum.members() == 0
+    CommitPolicy policy = consensus.commitPolicy();
+    return policy.syncQuorum().members() == 0
         ? awaitConcern(concern, index, deadline)
-        : awaitConcern(electedLeaderConcern(), index, deadline)
+        : awaitConcern(policy.defaultConcern(), index, deadline)
             .thenCompose(_ -> awaitConcern(concern, index, deadline));
   }
 
@@ -167,9 +141,9 @@ public final class WriteConcerns {
           case ALL -> holders -> holders.containsAll(others);
           case MEMBERS -> holders -> holders.size() + 1 >= concern.getMembers();
           case MAJORITY ->
-              consensus.replicas().isPresent()
-                  ? holders -> 2 * (holders.size() + 1) > others.size() + 1
-                  : this::isMajority;
+              consensus.commitPolicy().commitsByMajority()
+                  ? this::isMajority
+                  : holders -> 2 * (holders.size() + 1) > others.size() + 1;
           case LOCAL, DEFAULT, UNRECOGNIZED -> holders -> true;
         };
     CompletableFuture<Set<String>> replicated =
@@ -188,13 +162,14 @@ public final class WriteConcerns {
   }
 
   private boolean isSatisfiedByCommit(Concern concern) {
-    Optional<ReplicaSet> replicas = consensus.replicas();
+    CommitPolicy policy = consensus.commitPolicy();
     return switch (concern.getKind()) {
-      case MAJORITY -> !concern.getApplied() && replicas.isEmpty();
+      case MAJORITY -> !concern.getApplied() && policy.commitsByMajority();
       case LOCAL -> true;
       case MEMBERS ->
           !concern.getApplied()
-              && replicas.filter(now -> concern.getMembers() <= now.rule()).isPresent();
+              && !policy.commitsByMajority()
+              && concern.getMembers() <= policy.writeQuorum();
       case ALL, DEFAULT, UNRECOGNIZED -> false;
     };
   }
@@ -222,8 +197,11 @@ public final class WriteConcerns {
   }
 
   private Set<String> memberIds(Membership membership) {
+    boolean learnersMayVote = consensus.commitPolicy().commitsByMajority();
     Set<String> ids = new HashSet<>();
-    Stream.concat(membership.allVoters(), membership.learners().stream().filter(joining.negate()))
+    Stream.concat(
+            membership.allVoters(),
+            membership.learners().stream().filter(id -> !(learnersMayVote && joining.test(id))))
         .filter(witness.negate())
         .forEach(ids::add);
     return ids;

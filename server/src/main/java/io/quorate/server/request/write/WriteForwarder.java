@@ -33,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +63,6 @@ public final class WriteForwarder implements WriteApi {
   private final Consensus consensus;
   private final LeaderChangeNotifier leaderChanges;
   private final PeerTransport transport;
-  private final BooleanSupplier readOnly;
   private final Supplier<Optional<String>> unreachablePrimary;
   private final AtomicInteger writes = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
@@ -72,8 +70,6 @@ public final class WriteForwarder implements WriteApi {
   /**
    * Creates a forwarder.
    *
-   * @param readOnly returns whether to reject client writes with the leader's address instead of
-   *     forwarding them
    * @param unreachablePrimary supplies the advice for callers while this replica cannot reach its
    *     primary
    */
@@ -81,10 +77,8 @@ public final class WriteForwarder implements WriteApi {
       Consensus consensus,
       PeerTransport transport,
       LeaderChangeNotifier leaderChanges,
-      BooleanSupplier readOnly,
       Supplier<Optional<String>> unreachablePrimary) {
     this.unreachablePrimary = unreachablePrimary;
-    this.readOnly = readOnly;
     this.consensus = consensus;
     this.leaderChanges = leaderChanges;
     this.transport = transport;
@@ -148,7 +142,7 @@ public final class WriteForwarder implements WriteApi {
       RequestException rejection = RequestException.unavailable("no leader is known");
       batch.forEach(write -> write.rejection = rejection);
       retryLater(batch);
-    } else if (readOnly.getAsBoolean()) {
+    } else if (!consensus.commitPolicy().forwardsWrites()) {
       RequestException rejection =
           notLeader(
               unreachablePrimary

@@ -71,8 +71,7 @@ class ClusterAdminTest {
     LeadershipTransfer leadershipTransfer =
         new LeadershipTransfer(raft, new TransferTargets(raft, health, probe), intents::add);
     Reconfiguration reconfiguration = new Reconfiguration(raft);
-    Registration registration =
-        new Registration(raft, registry, registry, health, () -> self, () -> false);
+    Registration registration = new Registration(raft, registry, registry, health, () -> self);
     MembershipReconciler reconciler =
         new MembershipReconciler(
             raft, reconfiguration, registration, health, registry, new EntryVersions(() -> 1));

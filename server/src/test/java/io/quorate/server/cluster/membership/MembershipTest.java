@@ -62,9 +62,8 @@ class MembershipTest {
   private final PeerHealth health =
       new PeerHealth(raft, network, network, () -> self, Duration.ofSeconds(30));
   private final Reconfiguration reconfiguration = new Reconfiguration(raft);
-  private boolean hasPrimary;
   private final Registration registration =
-      new Registration(raft, registry, registry, health, () -> self, () -> hasPrimary);
+      new Registration(raft, registry, registry, health, () -> self);
   private long nanos;
   private int versionInLog = 1;
   private final MembershipReconciler reconciler =
@@ -155,8 +154,7 @@ class MembershipTest {
             registry,
             registry,
             new PeerHealth(raft, network, network, () -> moved, Duration.ofSeconds(30)),
-            () -> moved,
-            () -> false);
+            () -> moved);
     raft.become(new Leadership(Role.CANDIDATE, 6, "", false));
     assertFalse(announced.syncOwnEntry());
     assertEquals(List.of("b:0", "c-new:0", "c:0"), contacted);
@@ -497,7 +495,7 @@ class MembershipTest {
 
   @Test
   void rejectsAWitnessIfThePrimaryIsAppointed() {
-    hasPrimary = true;
+    raft.hasPrimary = true;
     assertTrue(
         rejectionMessage(join(D, peer -> peer.setIntendedRole("witness")))
             .contains("auto-failover on"));
@@ -505,7 +503,7 @@ class MembershipTest {
 
   @Test
   void aReplicaOfAPrimaryNeverVotes() {
-    hasPrimary = true;
+    raft.hasPrimary = true;
     network.startNode(D, "group");
     join(D, d -> d.setIntendedRole("voter"));
     raft.caughtUp("d");
@@ -544,7 +542,7 @@ class MembershipTest {
 
   /** Makes node a the primary of the given replicas in semi-sync mode. */
   private void primaryOf(PeerAddress... replicas) {
-    hasPrimary = true;
+    raft.hasPrimary = true;
     raft.members(List.of(A), List.of(replicas)).lead(2);
     Set<String> members = new HashSet<>(raft.membership().learners());
     members.add("a");
@@ -843,8 +841,7 @@ class MembershipTest {
     raft.follow("b", 6);
     assertTrue(registration.syncOwnEntry());
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration unregistered =
-        new Registration(raft, empty, empty, health, () -> self, () -> false);
+    Registration unregistered = new Registration(raft, empty, empty, health, () -> self);
     List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
     network.onHello(
         "b:0",
@@ -864,7 +861,7 @@ class MembershipTest {
   void announcesItsAddressWithoutALeaderEvenIfTheRegistryIsEmpty() {
     raft.follow("", 6);
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration restarted = new Registration(raft, empty, empty, health, () -> self, () -> false);
+    Registration restarted = new Registration(raft, empty, empty, health, () -> self);
     List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
     network.onHello(
         "b:0",
@@ -879,8 +876,7 @@ class MembershipTest {
   @Test
   void aLeaderRegistersItself() {
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration unregistered =
-        new Registration(raft, empty, empty, health, () -> self, () -> false);
+    Registration unregistered = new Registration(raft, empty, empty, health, () -> self);
     unregistered.syncOwnEntry();
     assertEquals(FakeRegistry.entry(A, "voter"), empty.nodes().get("a"));
     assertTrue(empty.log.getFirst() instanceof RegisterNode);

@@ -210,10 +210,11 @@ class PendingCheckpointTest implements CheckpointTransfer {
     if (fetching) {
       var _ = beginFetch();
     }
-    assertTrue(member.seal());
+    assertTrue(member.epochs().seal());
 
     // The next epoch rolls back the last entry of the checkpoint.
-    assertEquals(!fetching, member.canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+    assertEquals(
+        !fetching, member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
   }
 
   @Test
@@ -227,7 +228,8 @@ class PendingCheckpointTest implements CheckpointTransfer {
       assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifyCheckpoint(FIRST));
 
       assertFalse(
-          member.seal() && member.canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+          member.epochs().seal()
+              && member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
     } finally {
       mayInstall.complete(true);
     }

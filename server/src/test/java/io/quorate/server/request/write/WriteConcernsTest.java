@@ -26,7 +26,6 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.raft.SyncQuorum;
 import io.quorate.server.transport.peer.FakeGroup;
 import java.time.Duration;
 import java.util.HashSet;
@@ -76,8 +75,7 @@ class WriteConcernsTest {
     var tracker = new ReplicationTracker(Runnable::run);
     tracker.onFollowerAdded(1, "b");
     tracker.onFollowerAdded(1, "c");
-    var concerns =
-        new WriteConcerns(group, tracker, joining::contains, "c"::equals, SyncQuorum.NONE);
+    var concerns = new WriteConcerns(group, tracker, joining::contains, "c"::equals);
     assertThrows(
         RequestException.class, () -> concerns.check(concern(Concern.Kind.MEMBERS, 3, false)));
     for (Concern concern :

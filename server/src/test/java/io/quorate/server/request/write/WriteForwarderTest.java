@@ -52,8 +52,7 @@ class WriteForwarderTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 5);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final WriteForwarder forwarder =
-      new WriteForwarder(
-          group, transport, new LeaderChangeNotifier(group), () -> false, Optional::empty);
+      new WriteForwarder(group, transport, new LeaderChangeNotifier(group), Optional::empty);
 
   private CompletableFuture<WriteReply> forward(long sequence) {
     return forward(

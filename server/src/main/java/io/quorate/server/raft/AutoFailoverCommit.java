@@ -1,65 +1,61 @@
-package io.quorate.server.replication.primary;
+package io.quorate.server.raft;
 
+import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ReplicationModeStatus;
-import io.quorate.server.cluster.MemberCache;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.Membership;
-import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.Replicator;
-import io.quorate.server.raft.SyncQuorum;
-import io.quorate.server.transport.peer.PeerTransport;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
- * Enforces and reports the replication mode while the members elect their leader. {@link
- * InSyncSetManager} does the same for an appointed primary. The mode is constant for the life of
- * this object, because a group with elections is reopened for each epoch. Thread-safe; never
- * blocks.
+ * The policy of async, semi-sync and sync mode with automatic failover, in which the members elect
+ * their leader. The mode is constant for the life of this object, because a group with elections is
+ * reopened for each epoch.
  */
-public final class AutoFailoverMode implements SyncQuorum {
-  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
+public final class AutoFailoverCommit implements CommitPolicy, SyncQuorum {
+  /** Facts about the members that the Raft configuration lacks. Each predicate takes a peer id. */
+  public record Peers(
+      Predicate<String> isWitness,
+      Predicate<String> hasData,
+      Predicate<String> isIntendedVoter,
+      Predicate<String> isConnected) {}
 
   private final Replicator replicator;
-  private final PeerTransport transport;
-  private final MemberCache memberCache;
   private final EffectiveMode mode;
-  private final boolean enabled;
+  private final Peers peers;
 
   /** Whether the epoch began with a recovery, and too few members have returned for the quorum. */
   private volatile boolean reduced;
 
-  public AutoFailoverMode(
-      Replicator replicator,
-      PeerTransport transport,
-      MemberCache memberCache,
-      NodeConfig.Replication config) {
+  AutoFailoverCommit(Replicator replicator, EffectiveMode mode, Peers peers) {
     GroupSpec epoch = replicator.origin();
     this.replicator = replicator;
-    this.transport = transport;
-    this.memberCache = memberCache;
-    this.mode = EffectiveMode.elected(config, epoch);
-    this.enabled = (config.autoFailover() || epoch.isElected()) && !mode.isConsensus();
+    this.mode = mode;
+    this.peers = peers;
     this.reduced = epoch.lineage() != null && epoch.lineage().founding().forced();
   }
 
-  private boolean isInEffect() {
-    return enabled && !replicator.hasPrimary();
+  @Override
+  public boolean acknowledgesEarly() {
+    return mode.isAsync();
   }
 
-  /**
-   * Returns whether the leader acknowledges unconditional puts before a majority has stored them.
-   */
-  public boolean answersTentatively() {
-    return mode.isAsync() && isInEffect();
+  @Override
+  public SyncQuorum syncQuorum() {
+    return this;
+  }
+
+  @Override
+  public Concern defaultConcern() {
+    int members = members();
+    return members == 0
+        ? Concern.getDefaultInstance()
+        : Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(members).build();
   }
 
   @Override
   public int members() {
-    if (!mode.isSync() || !isInEffect()) {
+    if (!mode.isSync()) {
       return 0;
     }
     if (!reduced) {
@@ -68,7 +64,7 @@ public final class AutoFailoverMode implements SyncQuorum {
     Membership membership = replicator.membership();
     long present =
         dataMembers().stream()
-            .filter(id -> !membership.learners().contains(id) || !memberCache.isIntendedVoter(id))
+            .filter(id -> !membership.learners().contains(id) || !peers.isIntendedVoter().test(id))
             .count();
     if (present >= mode.members()) {
       reduced = false;
@@ -81,11 +77,8 @@ public final class AutoFailoverMode implements SyncQuorum {
     return holders.stream().filter(this::hasData).count() >= members();
   }
 
-  /**
-   * Returns why a write could not reach the sync quorum now, or empty if it could. The result is
-   * meaningful only on the leader.
-   */
-  public Optional<String> obstacle() {
+  @Override
+  public Optional<String> writeRejectionReason() {
     int required = members();
     if (required == 0) {
       return Optional.empty();
@@ -104,14 +97,8 @@ public final class AutoFailoverMode implements SyncQuorum {
             .formatted(required, cause));
   }
 
-  /**
-   * Returns the replication mode for this node's status, or empty in consensus mode or without
-   * automatic failover.
-   */
+  @Override
   public Optional<ReplicationModeStatus> status() {
-    if (!isInEffect()) {
-      return Optional.empty();
-    }
     int majority = replicator.membership().voters().size() / 2 + 1;
     int defaultQuorum = mode.isAsync() ? 1 : majority;
     ReplicationModeStatus.Builder status =
@@ -123,7 +110,7 @@ public final class AutoFailoverMode implements SyncQuorum {
             .setDesiredMembers(mode.isSync() ? mode.members() : defaultQuorum)
             .addAllMemberIds(dataMembers());
     if (replicator.leadership().isLeader()) {
-      obstacle().ifPresent(status::setBlockedReason);
+      writeRejectionReason().ifPresent(status::setBlockedReason);
     }
     return Optional.of(status.build());
   }
@@ -136,7 +123,7 @@ public final class AutoFailoverMode implements SyncQuorum {
   }
 
   private boolean hasData(String id) {
-    return id.equals(replicator.self()) ? !memberCache.isWitness(id) : memberCache.hasData(id);
+    return id.equals(replicator.self()) ? !peers.isWitness().test(id) : peers.hasData().test(id);
   }
 
   /**
@@ -145,9 +132,8 @@ public final class AutoFailoverMode implements SyncQuorum {
    */
   private boolean isReachable(String id) {
     return id.equals(replicator.self())
-        || replicator
-            .sinceLastReply(id)
-            .map(since -> since.compareTo(replicator.unresponsiveAfter(CONTACT_TIMEOUT)) < 0)
-            .orElseGet(() -> replicator.isBecomingLeader() && transport.isUp(id));
+        || (replicator.sinceLastReply(id).isPresent()
+            ? replicator.isResponsive(id)
+            : replicator.isBecomingLeader() && peers.isConnected().test(id));
   }
 }

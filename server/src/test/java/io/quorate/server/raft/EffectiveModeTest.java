@@ -1,11 +1,9 @@
-package io.quorate.server.replication.primary;
+package io.quorate.server.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.raft.EpochHistory;
-import io.quorate.server.raft.GroupSpec;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,9 @@
-package io.quorate.server.replication.primary;
+package io.quorate.server.raft;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.server.config.ReplicationRole;
-import io.quorate.server.raft.EpochHistory;
-import io.quorate.server.raft.GroupSpec;
 import java.util.Optional;
 
 /**
@@ -56,7 +54,7 @@ public record EffectiveMode(String name, int syncQuorum) {
   }
 
   /** Returns the size of the write quorum, including the leader. */
-  int members() {
+  public int members() {
     return ReplicaSet.desiredQuorum(name, syncQuorum, 1);
   }
 }

@@ -1,0 +1,102 @@
+package io.quorate.server.raft;
+
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.ReplicationModeStatus;
+import java.util.Optional;
+
+/**
+ * The replication mode in effect on this node: which members commit a write, when it is
+ * acknowledged, and why it is rejected. {@link CommitPolicySelector} derives the policy. It can
+ * change while the group is running, so callers get it from {@link Consensus#commitPolicy} for each
+ * decision.
+ *
+ * <p>In every mode, a write takes the same path. Ratis commits its log entry, {@code
+ * HighWatermarkGate} lets the state machine apply it, {@code Proposer} completes it with the
+ * result, and {@code WriteConcerns} waits for any further members that the client asked for. The
+ * modes differ in where the write waits:
+ *
+ * <ul>
+ *   <li>{@link MajorityCommit} (consensus): in Ratis, for a majority of the voters.
+ *   <li>{@link PrimaryCommit} (async, semi-sync, sync): Ratis commits after the primary's own
+ *       fsync, and the write waits in {@code HighWatermarkGate} for the {@link #writeQuorum}.
+ *   <li>{@link AutoFailoverCommit}: in Ratis, for a majority. In sync mode, it then waits in {@code
+ *       HighWatermarkGate} for the {@link #syncQuorum}. In async mode, the puts that {@code
+ *       EarlyAckPolicy} selects are acknowledged after the leader's fsync, before they commit.
+ * </ul>
+ *
+ * <p>The default methods describe consensus mode. Implementations are thread-safe and never block.
+ */
+public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, AutoFailoverCommit {
+  /**
+   * Returns whether the group has an appointed primary rather than an elected leader. On the
+   * primary, this is true even before the log records it.
+   */
+  default boolean hasPrimary() {
+    return false;
+  }
+
+  /** Returns whether the log or the epoch records the primary, so that other members know of it. */
+  default boolean hasRecordedPrimary() {
+    return false;
+  }
+
+  /**
+   * Returns how many members of the in-sync set, including the primary, store an entry before it is
+   * applied, or 0 if no in-sync set is in effect.
+   */
+  default int writeQuorum() {
+    return 0;
+  }
+
+  /** Returns whether a majority of the voters, rather than an in-sync set, commits an entry. */
+  default boolean commitsByMajority() {
+    return writeQuorum() == 0;
+  }
+
+  /** Returns the quorum that an elected leader's writes need in addition to the majority. */
+  default SyncQuorum syncQuorum() {
+    return SyncQuorum.NONE;
+  }
+
+  /** Returns the write concern of a request that specifies none. */
+  default Concern defaultConcern() {
+    return Concern.getDefaultInstance();
+  }
+
+  /** Returns whether the leader acknowledges unconditional puts before they commit. */
+  default boolean acknowledgesEarly() {
+    return false;
+  }
+
+  /**
+   * Returns whether other members forward client writes to the leader, rather than rejecting them
+   * with its address.
+   */
+  default boolean forwardsWrites() {
+    return true;
+  }
+
+  /**
+   * Returns why the primary cannot commit any entry now, including membership changes. Returns
+   * empty if it can, or if the leader is elected.
+   */
+  default Optional<String> primaryBlockedReason() {
+    return Optional.empty();
+  }
+
+  /**
+   * Returns why a client's write could not reach its quorum now, or empty if it could. The result
+   * is meaningful only on the leader.
+   */
+  default Optional<String> writeRejectionReason() {
+    return primaryBlockedReason();
+  }
+
+  /**
+   * Returns the replication mode for this node's status. Returns empty in consensus mode, and on a
+   * replica that does not know the in-sync set yet.
+   */
+  default Optional<ReplicationModeStatus> status() {
+    return Optional.empty();
+  }
+}
