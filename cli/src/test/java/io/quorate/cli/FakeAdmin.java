@@ -36,7 +36,7 @@ import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
-import io.quorate.server.cluster.status.DerivedStatus;
+import io.quorate.status.DerivedStatus;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.server.api.NodeState;
+import io.quorate.status.NodeState;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;

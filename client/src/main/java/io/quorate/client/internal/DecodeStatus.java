@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.status.DerivedStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.NodeStatus;
@@ -22,11 +23,13 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** Converts protobuf status messages to the client's API records, without deriving any figure. */
+/** Converts protobuf status messages to the client's API records. */
 public final class DecodeStatus {
   private DecodeStatus() {}
 
-  static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus status) {
+  static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus reply) {
+    // During a rolling upgrade, the reply can come from a server that sends no derived fields.
+    var status = reply.hasSummary() ? reply : DerivedStatus.addTo(reply.toBuilder()).build();
     var nodes = status.getNodesList().stream().map(DecodeStatus::node).toList();
     return new ClusterStatus(
         status.getCluster(),

@@ -19,7 +19,7 @@ import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.ReadApi;
-import io.quorate.server.api.ReplicaState;
+import io.quorate.status.ReplicaState;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.StateAccess;

@@ -1,8 +1,8 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.NodeRole;
-import io.quorate.server.api.NodeState;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.status.StatusProbe;
 import io.quorate.server.raft.ElectionPriority;

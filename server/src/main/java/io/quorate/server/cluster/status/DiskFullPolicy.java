@@ -2,7 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.NodeState;
+import io.quorate.status.NodeState;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.storage.disk.DiskSpace;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.NodeState;
+import io.quorate.status.NodeState;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;

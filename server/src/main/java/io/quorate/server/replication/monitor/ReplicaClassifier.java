@@ -1,7 +1,7 @@
 package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.v1.ReplicaStatus;
-import io.quorate.server.api.ReplicaState;
+import io.quorate.status.ReplicaState;
 import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 

@@ -8,7 +8,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ReplicationSummary;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.ClusterApi;
-import io.quorate.server.api.ReplicaState;
+import io.quorate.status.ReplicaState;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ConfigException;

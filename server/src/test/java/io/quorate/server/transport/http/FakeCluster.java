@@ -2,7 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.server.api.ClusterApi;
-import io.quorate.server.cluster.status.DerivedStatus;
+import io.quorate.status.DerivedStatus;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,4 +1,4 @@
-package io.quorate.server.api;
+package io.quorate.status;
 
 import java.util.Locale;
 

@@ -1,4 +1,4 @@
-package io.quorate.server.api;
+package io.quorate.status;
 
 import io.quorate.proto.v1.NodeStatusOrBuilder;
 import java.util.Locale;

@@ -1,11 +1,8 @@
-package io.quorate.server.cluster.status;
+package io.quorate.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReplicationSummary;
-import io.quorate.server.api.NodeRole;
-import io.quorate.server.api.NodeState;
-import io.quorate.server.api.ReplicaState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -14,7 +11,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Computes the cluster's health and replication summary from the status of its members. The HTTP
- * API, the Java client and the command line display these figures without recomputing them.
+ * API, the Java client and the command line display these figures without recomputing them, unless an older server omits them.
  */
 public final class DerivedStatus {
   private DerivedStatus() {}
