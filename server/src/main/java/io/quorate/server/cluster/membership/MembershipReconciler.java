@@ -1,5 +1,6 @@
 package io.quorate.server.cluster.membership;
 
+import java.util.function.Predicate;
 import io.quorate.command.Command.ForgetNode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
@@ -302,7 +303,11 @@ public final class MembershipReconciler implements AutoCloseable {
       logOnce(learner, logPrefix, reason);
       return false;
     }
-    attempt(learner, logPrefix, () -> promoteNow(learner, Deadline.after(CHANGE_TIMEOUT)));
+    // An operator may demote the learner while this thread waits for the reconfiguration lock.
+    attempt(
+        learner,
+        logPrefix,
+        () -> promoteIf(registration::isIntendedVoter, learner, Deadline.after(CHANGE_TIMEOUT)));
     return replicator.membership().voters().contains(learner);
   }
 
@@ -312,11 +317,15 @@ public final class MembershipReconciler implements AutoCloseable {
    * @throws RequestException {@code REFUSED} with the reason if the learner cannot be promoted yet
    */
   void promoteNow(String learner, Deadline deadline) {
+    promoteIf(_ -> true, learner, deadline);
+  }
+
+  private void promoteIf(Predicate<String> condition, String learner, Deadline deadline) {
     reconfiguration.change(
         "promoting " + replicator.membership().nameOf(learner),
         deadline,
         membership ->
-            membership.voters().contains(learner)
+            membership.voters().contains(learner) || !condition.test(learner)
                 ? Optional.empty()
                 : switch (LearnerPromotion.of(membership, learner, health)) {
                   case Verdict.Approved(var target) -> Optional.of(target);
