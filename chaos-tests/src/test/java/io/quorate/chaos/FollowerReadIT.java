@@ -43,13 +43,7 @@ class FollowerReadIT {
 
   @Test
   void missesNoAcknowledgedWrite() throws Exception {
-    if (Privileges.missingForNetworks().isPresent()) {
-      // Pauses and step-downs need no privileges, so only the lossy network is skipped.
-      Report.line("NOT TESTED: a lossy network: %s", Privileges.missingForNetworks().get());
-      var faults = faults();
-      Cluster.named("follower-read").preset("lan").run(cluster -> readInWindows(cluster, faults));
-      return;
-    }
+    Privileged.require("reads over a lossy network", Privileges.missingForNetworks());
     try (var network = Network.create()) {
       var faults = faults();
       faults.put("a lossy network", lossy(network));
