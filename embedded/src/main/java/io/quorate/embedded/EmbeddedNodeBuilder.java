@@ -1,12 +1,12 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.status.NodeState;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.Node;
+import io.quorate.status.NodeState;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

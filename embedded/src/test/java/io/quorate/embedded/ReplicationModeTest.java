@@ -215,7 +215,7 @@ class ReplicationModeTest {
 
   @Test
   void replicaWithoutAPrimaryAdvisesAPromotion() throws Exception {
-    var advice = "quorate replication promote --plan";
+    var advice = "quorate replication promote --dry-run";
     try (var client = start("semi-sync", 2)) {
       client.kv().put("k", "v");
       nodes().stop("n1");

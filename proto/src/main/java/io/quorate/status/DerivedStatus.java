@@ -11,7 +11,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Computes the cluster's health and replication summary from the status of its members. The HTTP
- * API, the Java client and the command line display these figures without recomputing them, unless an older server omits them.
+ * API, the Java client and the command line display these figures without recomputing them, unless
+ * an older server omits them.
  */
 public final class DerivedStatus {
   private DerivedStatus() {}

@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import io.quorate.status.DerivedStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.NodeStatus;
@@ -14,6 +13,7 @@ import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
+import io.quorate.status.DerivedStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.client.internal;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;

@@ -134,7 +134,7 @@ public final class ReplicationConfigurator {
   private static String howToChange(ReplicationRole role) {
     return switch (role) {
       case REPLICA, NONE ->
-          "Use POST /replication/promote or `quorate replication promote --plan`; with automatic"
+          "Use POST /replication/promote or `quorate replication promote --dry-run`; with automatic"
               + " failover, `quorate leader transfer`";
       case PRIMARY ->
           "Promote another node with POST /replication/promote or `quorate replication promote`;"

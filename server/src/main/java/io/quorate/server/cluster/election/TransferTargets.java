@@ -1,14 +1,14 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.status.NodeRole;
-import io.quorate.status.NodeState;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.status.StatusProbe;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.membership;
 
-import java.util.function.Predicate;
 import io.quorate.command.Command.ForgetNode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
@@ -24,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

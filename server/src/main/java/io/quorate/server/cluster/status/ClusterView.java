@@ -1,18 +1,18 @@
 package io.quorate.server.cluster.status;
 
-import io.quorate.status.DerivedStatus;
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
 import io.quorate.proto.v1.ReplicationModeStatus;
-import io.quorate.status.NodeRole;
-import io.quorate.status.NodeState;
-import io.quorate.status.ReplicaState;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.status.DerivedStatus;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
+import io.quorate.status.ReplicaState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,9 +2,9 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.status.NodeState;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.storage.disk.DiskSpace;
+import io.quorate.status.NodeState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

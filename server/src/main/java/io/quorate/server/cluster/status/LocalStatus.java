@@ -2,13 +2,13 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.status.NodeState;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.Role;
 import io.quorate.server.storage.state.StateAccess;
+import io.quorate.status.NodeState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

@@ -330,7 +330,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
               .formatted(
                   damage.get(),
                   commitPolicy().hasRecordedPrimary()
-                      ? "replication promote --plan"
+                      ? "replication promote --dry-run"
                       : "recover plan"));
     }
     Leadership now = leadership();

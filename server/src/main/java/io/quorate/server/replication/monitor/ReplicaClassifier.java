@@ -1,8 +1,8 @@
 package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.v1.ReplicaStatus;
-import io.quorate.status.ReplicaState;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.status.ReplicaState;
 import java.time.Duration;
 
 /**
