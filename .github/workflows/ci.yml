@@ -1,0 +1,63 @@
+# Runs the default and integration test tiers; see docs/testing.md.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    # The runner image includes Maven.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+
+      # The last version becomes JAVA_HOME.
+      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
+        with:
+          distribution: temurin
+          java-version: |
+            17
+            25
+
+      - name: Link the JDKs where .ci/run and Maven look for them
+        run: |
+          sudo mkdir -p /usr/lib/jvm
+          sudo ln -s "$JAVA_HOME_17_X64" /usr/lib/jvm/ci-17
+          sudo ln -s "$JAVA_HOME_25_X64" /usr/lib/jvm/ci-25
+
+      # chaos-tests/lab/install-tools installs the S3 servers with micromamba.
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
+        with:
+          micromamba-version: 2.3.2-0
+          init-shell: none
+
+      # The integration tier needs root for namespaces, packet filters and loop devices.
+      - name: Build and test
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" MAVEN_ARGS=--batch-mode .ci/run
+
+      - name: Make the test output readable
+        if: failure()
+        run: sudo chown -R "$(id -u):$(id -g)" .
+
+      - name: Upload test reports and node logs
+        if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: test-output
+          retention-days: 7
+          path: |
+            */target/surefire-reports/
+            */target/failsafe-reports/
+            chaos-tests/target/chaos/**/*.log
