@@ -45,8 +45,8 @@ class DocumentedExamplesTest {
   }
 
   @Test
-  void threeVoters(@TempDir Path folder) {
-    try (EmbeddedNode first = Quorate.embedded().name("n1").dataDir(folder.resolve("n1")).start();
+  void threeVoters(@TempDir Path dir) {
+    try (EmbeddedNode first = Quorate.embedded().name("n1").dataDir(dir.resolve("n1")).start();
         EmbeddedNode second = Quorate.embedded().name("n2").join(first.address()).start();
         EmbeddedNode third = Quorate.embedded().name("n3").join(first.address()).start()) {
       second.client().kv().put("user:1", "Ada");
