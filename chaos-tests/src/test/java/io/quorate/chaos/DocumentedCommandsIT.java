@@ -1,0 +1,91 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs the commands in the README and the tutorial, and requires each to exit with status 0.
+ *
+ * <p>A command is a line that starts with {@code "$ "} in a {@code console} code block. Each runs
+ * in its own shell, so it must fit on one line and cannot set variables for later commands. The
+ * test prints a transcript, from which the pages' sample output can be updated.
+ */
+class DocumentedCommandsIT {
+  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  private static final String PROMPT = "$ ";
+  private static final int COMMAND_TIMEOUT_SECONDS = 180;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"README.md", "docs/getting-started.md"})
+  void everyCommandSucceeds(String page, @TempDir Path directory) throws Exception {
+    var commands = commands(ROOT.resolve(page));
+    assertFalse(commands.isEmpty(), page + " has no commands in console blocks");
+    var launcher = Files.createSymbolicLink(directory.resolve("quorate"), ROOT.resolve("quorate"));
+    disableMaven(directory);
+    try {
+      for (var command : commands) {
+        var result = run(directory, command);
+        assertEquals(0, result.status(), page + ": " + command + "\n" + result.output());
+      }
+    } finally {
+      // The status is ignored, because the page may already have deleted the cluster.
+      if (Files.exists(directory.resolve(".quorate"))) run(directory, "./quorate down");
+      Files.delete(launcher);
+    }
+  }
+
+  /** Shadows Maven, so that the launcher cannot rebuild the classes that other tests are using. */
+  private static void disableMaven(Path directory) throws IOException {
+    var mvn = Files.createDirectory(directory.resolve("bin")).resolve("mvn");
+    Files.writeString(mvn, "#!/bin/sh\necho 'build the jar before running this test'\nexit 1\n");
+    assertTrue(mvn.toFile().setExecutable(true));
+  }
+
+  private static List<String> commands(Path page) throws IOException {
+    var commands = new ArrayList<String>();
+    var inConsoleBlock = false;
+    for (var line : Files.readAllLines(page)) {
+      if (line.startsWith("```")) inConsoleBlock = line.equals("```console");
+      else if (inConsoleBlock && line.startsWith(PROMPT))
+        commands.add(line.substring(PROMPT.length()));
+    }
+    return commands;
+  }
+
+  private static Result run(Path directory, String command) throws Exception {
+    var outputFile = Files.createTempFile(directory, "command", ".out");
+    var builder =
+        new ProcessBuilder("bash", "-e", "-o", "pipefail", "-c", command)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(outputFile.toFile());
+    // A developer's QUORATE_ENDPOINTS must not send these commands to another cluster.
+    builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put("PATH", directory.resolve("bin") + ":" + System.getenv("PATH"));
+    var process = builder.start();
+    process.getOutputStream().close();
+    var exited = process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    if (!exited) {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly().waitFor();
+    }
+    var output = Files.readString(outputFile);
+    System.out.print(PROMPT + command + "\n" + output);
+    assertTrue(exited, "timed out: " + command + "\n" + output);
+    return new Result(process.exitValue(), output);
+  }
+
+  private record Result(int status, String output) {}
+}
