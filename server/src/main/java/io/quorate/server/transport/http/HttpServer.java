@@ -69,7 +69,7 @@ public final class HttpServer implements AutoCloseable {
                 () -> ProbeReply.Ready.of(health.notReadyReason())),
             Route.simpleGet(
                 "/writable",
-                "writability probe: returns 200 if a write sent to this node could be committed",
+                "writability probe: returns 200 if this node is ready and the cluster is writable",
                 ProbeReply.Writable.class,
                 () -> ProbeReply.Writable.of(health.notWritableReason())),
             Route.simpleGet(
