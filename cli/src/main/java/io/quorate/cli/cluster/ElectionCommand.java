@@ -133,6 +133,9 @@ public final class ElectionCommand extends CommandGroup {
       if (election.kind().isEmpty()) {
         return "";
       }
+      if (!election.reported() && election.kind().get().toString().equals(election.trigger())) {
+        return "";
+      }
       String source = election.reported() ? " (reported by the previous leader)" : "";
       return "Measured: " + election.kind().get() + source + ". ";
     }

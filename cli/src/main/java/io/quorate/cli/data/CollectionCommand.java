@@ -182,7 +182,7 @@ public final class CollectionCommand extends CommandGroup {
                     : ", indexes on " + String.join(", ", options.indexes()),
                 options.textFields().isEmpty()
                     ? ""
-                    : ", text in %s (analyzer %d)"
+                    : ", text in %s (text analyzer version %d)"
                         .formatted(
                             String.join(", ", options.textFields()), collection.analyzer())));
     for (var index : collection.indexing()) {

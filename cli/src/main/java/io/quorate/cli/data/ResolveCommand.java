@@ -22,8 +22,8 @@ public final class ResolveCommand extends ClientCommand {
   @Parameters(
       paramLabel = "OPERATION_ID",
       description =
-          "Operation ID in the form SESSION-SEQUENCE, as printed in an error or by a put with -o"
-              + " json.")
+          "Operation ID in the form SESSION-SEQUENCE, from the error message of a write with an"
+              + " unknown outcome.")
   private String operation = "";
 
   @Override

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  quorate replication replicas",
-      "  quorate replication replicas --check || echo 'look at the replicas'"
+      "  quorate replication replicas --check || echo 'replication is degraded'"
     })
 final class ReplicationReplicas extends ClientCommand {
   @Option(
