@@ -208,12 +208,12 @@ public final class EpochMigration {
             .ifPresent(
                 rollback ->
                     LOG.warn(
-                        "the cluster entered epoch {} and rolled back {} writes of {} keys that"
-                            + " this node had in epoch {}; see `quorate rollback list`",
+                        "the cluster entered epoch {} and rolled back writes that this node had in"
+                            + " epoch {} (writes: {}, keys: {}); see `quorate rollback list`",
                         next.epoch(),
+                        former.epoch(),
                         rollback.getOperations(),
-                        rollback.getKeys(),
-                        former.epoch()));
+                        rollback.getKeys()));
       }
     }
     DurableFiles.deleteTree(copy);

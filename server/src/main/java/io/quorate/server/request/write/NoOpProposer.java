@@ -27,7 +27,7 @@ public final class NoOpProposer implements AutoCloseable {
   public NoOpProposer(Replicator replicator, Proposer proposer) {
     this.replicator = replicator;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-nudge", POLL_INTERVAL, this::poll);
+    this.thread = new PeriodicTask("quorate-no-op", POLL_INTERVAL, this::poll);
   }
 
   private void poll() {
