@@ -33,7 +33,7 @@ class ExplainedElectionIT {
   private static final double REQUIRED_ACCURACY = 0.95;
   private static final int MEGABYTES = 256;
 
-  private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.ASKED);
+  private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.REQUESTED);
 
   /** How long to wait for the former leader to rejoin and report its own measurements. */
   private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
@@ -58,7 +58,7 @@ class ExplainedElectionIT {
         case PAUSE -> kind == Kind.PAUSE || kind == Kind.GC;
         case LINK_CUT -> kind == Kind.LINK_LOST;
         case DISK_STALL -> kind == Kind.DISK_STALL;
-        case TRANSFER -> kind == Kind.ASKED && election.trigger().equals("transfer");
+        case TRANSFER -> kind == Kind.REQUESTED && election.trigger().equals("transfer");
       };
     }
   }

@@ -103,7 +103,7 @@ public record ClusterStatus(
    *     NodeStatus.State#RUNNING}
    * @param reason the reason why the cluster does not accept writes; empty if it does
    * @param failureTolerance the number of additional voters that may fail without a loss of quorum
-   * @param atRisk the acknowledged writes that are not replicated yet; empty if there are none or
+   * @param unreplicated the acknowledged writes that are not replicated yet; empty if there are none or
    *     no leader is known
    * @param warnings descriptions of degraded conditions
    */
@@ -112,7 +112,7 @@ public record ClusterStatus(
       boolean healthy,
       Optional<String> reason,
       int failureTolerance,
-      Optional<AtRisk> atRisk,
+      Optional<Unreplicated> unreplicated,
       List<String> warnings) {
     /**
      * Creates an instance, copying the lists.
@@ -123,7 +123,7 @@ public record ClusterStatus(
      * @param reason the reason why the cluster does not accept writes
      * @param failureTolerance the number of additional voters that may fail without a loss of
      *     quorum
-     * @param atRisk the acknowledged writes that are not replicated yet
+     * @param unreplicated the acknowledged writes that are not replicated yet
      * @param warnings descriptions of degraded conditions
      */
     public Health {
@@ -140,7 +140,7 @@ public record ClusterStatus(
    * @param age the time since the oldest of them was acknowledged; empty if it is older than the
    *     leader can tell
    */
-  public record AtRisk(long operations, long bytes, Optional<Duration> age) {}
+  public record Unreplicated(long operations, long bytes, Optional<Duration> age) {}
 
   /**
    * Describes how many members must have a write on disk before it becomes visible and is

@@ -50,18 +50,22 @@ public record Election(
     /** The previous leader's disk stalled. */
     DISK_STALL,
     /** An operator or a node requested the change. */
-    ASKED,
+    REQUESTED,
     /** The cluster was bootstrapped and elected its first leader. */
-    FOUNDED,
+    BOOTSTRAP,
     /** The previous leader or the whole cluster was restarted. */
     RESTARTED,
     /** The cause could not be determined, or this client does not recognize it. */
     UNKNOWN;
 
-    /** {@return the lowercase name that the command line and JSON output use} */
+    /** {@return the label that the election history, the command line and JSON output use} */
     @Override
     public String toString() {
-      return name().toLowerCase(Locale.ROOT);
+      return switch (this) {
+        case REQUESTED -> "asked";
+        case BOOTSTRAP -> "founded";
+        default -> name().toLowerCase(Locale.ROOT);
+      };
     }
   }
 

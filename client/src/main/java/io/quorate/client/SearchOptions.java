@@ -12,7 +12,7 @@ import java.util.List;
  * @param exact whether to compare the query with every vector; otherwise, the approximate index of
  *     a large collection may miss some neighbors (see {@link SearchResult#exact})
  * @param textFields the fields for full-text search; empty for all text fields of the collection
- * @param allWords whether a document must contain every search term; otherwise, documents with more
+ * @param allTerms whether a document must contain every search term; otherwise, documents with more
  *     and rarer terms rank higher
  * @param textWeight the weight of the full-text rank relative to the vector rank; greater than 0
  *     and at most 1,000
@@ -24,7 +24,7 @@ public record SearchOptions(
     boolean vectors,
     boolean exact,
     List<String> textFields,
-    boolean allWords,
+    boolean allTerms,
     double textWeight,
     boolean idsOnly) {
   /**
@@ -35,7 +35,7 @@ public record SearchOptions(
    * @param vectors whether hits include their vectors
    * @param exact whether to compare the query with every vector
    * @param textFields the fields for full-text search
-   * @param allWords whether a document must contain every search term
+   * @param allTerms whether a document must contain every search term
    * @param textWeight the weight of the full-text rank relative to the vector rank
    * @param idsOnly whether hits omit metadata, vectors and highlights
    * @throws IllegalArgumentException if k is less than 1, the weight is not positive, or both
@@ -73,7 +73,7 @@ public record SearchOptions(
    */
   public SearchOptions where(Filter newFilter) {
     return new SearchOptions(
-        k, newFilter, vectors, exact, textFields, allWords, textWeight, idsOnly);
+        k, newFilter, vectors, exact, textFields, allTerms, textWeight, idsOnly);
   }
 
   /**
@@ -82,7 +82,7 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request IDs only
    */
   public SearchOptions withVectors() {
-    return new SearchOptions(k, filter, true, exact, textFields, allWords, textWeight, idsOnly);
+    return new SearchOptions(k, filter, true, exact, textFields, allTerms, textWeight, idsOnly);
   }
 
   /**
@@ -90,7 +90,7 @@ public record SearchOptions(
    * collection, but returns the same hits on every node.
    */
   public SearchOptions withExactSearch() {
-    return new SearchOptions(k, filter, vectors, true, textFields, allWords, textWeight, idsOnly);
+    return new SearchOptions(k, filter, vectors, true, textFields, allTerms, textWeight, idsOnly);
   }
 
   /**
@@ -101,11 +101,11 @@ public record SearchOptions(
    */
   public SearchOptions inFields(String... names) {
     return new SearchOptions(
-        k, filter, vectors, exact, List.of(names), allWords, textWeight, idsOnly);
+        k, filter, vectors, exact, List.of(names), allTerms, textWeight, idsOnly);
   }
 
   /** {@return a copy that matches only documents that contain every search term} */
-  public SearchOptions withAllWords() {
+  public SearchOptions withAllTerms() {
     return new SearchOptions(k, filter, vectors, exact, textFields, true, textWeight, idsOnly);
   }
 
@@ -118,7 +118,7 @@ public record SearchOptions(
    * @throws IllegalArgumentException if the weight is not positive
    */
   public SearchOptions withTextWeight(double weight) {
-    return new SearchOptions(k, filter, vectors, exact, textFields, allWords, weight, idsOnly);
+    return new SearchOptions(k, filter, vectors, exact, textFields, allTerms, weight, idsOnly);
   }
 
   /**
@@ -130,6 +130,6 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request vectors
    */
   public SearchOptions withIdsOnly() {
-    return new SearchOptions(k, filter, vectors, exact, textFields, allWords, textWeight, true);
+    return new SearchOptions(k, filter, vectors, exact, textFields, allTerms, textWeight, true);
   }
 }

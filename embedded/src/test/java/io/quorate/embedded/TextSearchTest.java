@@ -87,7 +87,7 @@ class TextSearchTest {
         List.of("map"), ids(documents.search("keys", SearchOptions.nearest(5).inFields("body"))));
     assertEquals(
         List.of("title"),
-        ids(documents.search("keys values", SearchOptions.nearest(5).withAllWords())));
+        ids(documents.search("keys values", SearchOptions.nearest(5).withAllTerms())));
     assertEquals(List.of("title"), ids(documents.search("\"keys and values\"", 5)));
     assertEquals(List.of(), ids(documents.search("\"values and keys\"", 5)));
     var hit = documents.search("object keys", 1).hits().get(0);

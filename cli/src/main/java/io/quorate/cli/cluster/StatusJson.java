@@ -31,7 +31,7 @@ final class StatusJson {
         .add("warnings", health.warnings())
         .add("group_id", status.groupId())
         .add("replication", status.writeQuorum().map(StatusJson::writeQuorum))
-        .add("at_risk", health.atRisk().map(StatusJson::atRisk))
+        .add("at_risk", health.unreplicated().map(StatusJson::unreplicated))
         .add("backup", status.backup().map(StatusJson::backup))
         .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList());
   }
@@ -54,7 +54,7 @@ final class StatusJson {
         .add("failures", backup.failures());
   }
 
-  private static Json.Fields atRisk(ClusterStatus.AtRisk risk) {
+  private static Json.Fields unreplicated(ClusterStatus.Unreplicated risk) {
     return Json.fields()
         .add("operations", risk.operations())
         .add("bytes", risk.bytes())

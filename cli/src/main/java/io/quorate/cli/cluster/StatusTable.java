@@ -157,7 +157,7 @@ final class StatusTable {
         : String.format(Locale.ROOT, "%.1f GiB", mebibytes / 1024);
   }
 
-  private static String atRisk(String leader, ClusterStatus.AtRisk risk) {
+  private static String unreplicated(String leader, ClusterStatus.Unreplicated risk) {
     if (risk.operations() == 0) { // no replica has reported its progress to this leader
       return "at risk: no other node has confirmed that it stores the latest writes of %s%n"
           .formatted(leader);
@@ -188,8 +188,8 @@ final class StatusTable {
     var text = new StringBuilder();
     status
         .health()
-        .atRisk()
-        .ifPresent(risk -> text.append(atRisk(status.leader().orElse("the leader"), risk)));
+        .unreplicated()
+        .ifPresent(risk -> text.append(unreplicated(status.leader().orElse("the leader"), risk)));
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
     status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {

@@ -44,7 +44,7 @@ public final class DecodeStatus {
             status.getHealthy(),
             text(status.getReason()),
             status.getFailureTolerance(),
-            status.hasAtRisk() ? Optional.of(atRisk(status.getAtRisk())) : Optional.empty(),
+            status.hasAtRisk() ? Optional.of(unreplicated(status.getAtRisk())) : Optional.empty(),
             status.getWarningsList()),
         status.getSuccessorsList(),
         status.hasReplication()
@@ -55,8 +55,8 @@ public final class DecodeStatus {
         nodes);
   }
 
-  private static ClusterStatus.AtRisk atRisk(UnreplicatedWrites risk) {
-    return new ClusterStatus.AtRisk(
+  private static ClusterStatus.Unreplicated unreplicated(UnreplicatedWrites risk) {
+    return new ClusterStatus.Unreplicated(
         risk.getOperations(), risk.getBytes(), duration(true, risk.getAgeMs()));
   }
 

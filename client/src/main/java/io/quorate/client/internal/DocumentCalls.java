@@ -372,7 +372,7 @@ record DocumentCalls(KvCalls kv, String name) {
             .setExact(options.exact())
             .setText(text)
             .addAllTextFields(options.textFields())
-            .setMatchAllTerms(options.allWords())
+            .setMatchAllTerms(options.allTerms())
             .setTextWeight(options.textWeight());
     for (var number : vector) {
       search.addVector(number);
