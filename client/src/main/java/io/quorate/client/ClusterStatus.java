@@ -103,8 +103,8 @@ public record ClusterStatus(
    *     NodeStatus.State#RUNNING}
    * @param reason the reason why the cluster does not accept writes; empty if it does
    * @param failureTolerance the number of additional voters that may fail without a loss of quorum
-   * @param unreplicated the acknowledged writes that are not replicated yet; empty if there are none or
-   *     no leader is known
+   * @param unreplicated the acknowledged writes that are not replicated yet; empty if there are
+   *     none or no leader is known
    * @param warnings descriptions of degraded conditions
    */
   public record Health(

@@ -17,8 +17,9 @@ import java.util.Optional;
  *
  * <pre>{@code
  * Kv kv = client.kv();
- * PutResult created = kv.put("user:1", "Ada", PutOptions.defaults().ifAbsent());
- * kv.put("user:1", "Grace", PutOptions.defaults().ifVersion(created.version()));
+ * kv.put("user:1", "Ada", PutOptions.defaults().ifAbsent());
+ * KeyValue current = kv.get("user:1").kv().orElseThrow();
+ * kv.put("user:1", "Grace", PutOptions.defaults().ifUnchanged(current));
  * Optional<String> name = kv.get("user:1").valueString();
  * }</pre>
  */
