@@ -72,7 +72,8 @@ class SearchTheJdk {
         comment = comments.group(1);
         end = comments.end();
       }
-      // Skip matches inside comments, which are separated from the last Javadoc by other code.
+      // Accept the match only if no statement separates it from the last Javadoc comment. This
+      // skips text in comments that looks like the type's declaration.
       if (end >= 0 && source.substring(end, declared.start()).indexOf(';') < 0) {
         break;
       }

@@ -31,11 +31,15 @@ public final class Soak {
   private static final int NEMESES_PER_ROUND = 6;
   private static final int WORKLOADS_PER_ROUND = 3;
 
-  /** One in this many rounds runs on loop devices, which are slow and limited in number. */
+  /**
+   * Every Nth round injects disk faults. The other rounds do not, because disk faults need loop
+   * devices, which are slow and limited in number.
+   */
   private static final int ROUNDS_PER_DISK_ROUND = 4;
 
   /**
-   * The number of non-disk nemeses added to a disk round, so that both kinds of fault can overlap.
+   * The number of other nemeses that are added to a round of disk faults, so that disk faults can
+   * overlap with other kinds of faults.
    */
   private static final int EXTRA_NEMESES_PER_DISK_ROUND = 3;
 
@@ -149,7 +153,8 @@ public final class Soak {
         new ArrayList<>(
             sample(availableNemeses(onDisks), seed, onDisks ? diskRounds : round - diskRounds));
     if (onDisks) {
-      // Exclude network faults: the nodes' namespaces would keep an unmounted disk in use.
+      // Exclude network faults, because a node's network namespace would keep its loop disk busy
+      // even after the disk is unmounted.
       FaultPhase.shuffled(availableNemeses(false), random).stream()
           .filter(nemesis -> nemesis.mechanism().family() != FaultMechanism.NETWORK)
           .limit(EXTRA_NEMESES_PER_DISK_ROUND)

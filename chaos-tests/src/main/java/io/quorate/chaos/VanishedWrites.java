@@ -158,8 +158,8 @@ public final class VanishedWrites {
   }
 
   /**
-   * Starts a writer that alternates between creating a new key and updating a key that all readers
-   * read.
+   * Starts a writer thread that alternates between creating a new key and updating the shared key
+   * that the reader threads poll.
    */
   private Thread write(AsyncKv kv, int writer) {
     return Thread.ofVirtual()
@@ -201,8 +201,8 @@ public final class VanishedWrites {
   }
 
   /**
-   * Sends a put-if-absent for the newest key. A failed precondition reveals that the key exists, so
-   * it counts as an observation.
+   * Sends a put-if-absent for the most recently created key. If the precondition fails, the client
+   * has learned that the key exists, so the write that created the key counts as observed.
    */
   private CompletableFuture<?> probe(AsyncKv kv) {
     var key = lastKey.get();
@@ -219,8 +219,8 @@ public final class VanishedWrites {
   }
 
   /**
-   * Returns the tokens in the replicas' logs. Kills the replicas first, so that entries still in
-   * flight do not count.
+   * Returns the unique tokens of all writes in the replicas' logs. Kills the replicas first, so
+   * that entries still in flight are not counted.
    */
   private static Set<String> replicatedTokens(Cluster cluster) throws IOException {
     var replicas = List.of(cluster.node(2), cluster.node(3));

@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs workloads under every nemesis. The seed decides only their order and pairing. */
+/**
+ * Runs workloads under every nemesis. The random seed determines only the order of the nemeses and
+ * which of them run together.
+ */
 @Tag(Tier.NEMESIS)
 class AllNemesesIT {
   private static final int NODES = 3;

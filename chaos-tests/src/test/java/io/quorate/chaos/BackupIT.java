@@ -38,8 +38,8 @@ class BackupIT {
   @Timeout(value = 60, unit = TimeUnit.MINUTES) // 100 backups on a busy machine
   void restoresAllDataAfterLosingEveryNode() throws Exception {
     Cluster.named("backup")
-        // Throttled so that a source can be killed mid-copy. The full-scale run has more data and
-        // needs a higher rate.
+        // Throttle the copy, so that the test can kill the source node in the middle of a backup.
+        // The full-scale run has more data and needs a higher rate.
         .set("snapshot.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
         // A small limit makes the node trim the change log, which would otherwise double the size
         // of each backup.

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests backup timelines and encryption keys through the command line, against a real node. */
+/**
+ * Tests through the command line, against a real node, how a backup repository handles encryption
+ * keys and timelines (the branches of history that restores create).
+ */
 class BackupTimelineIT {
   private static final String RESTORED_PORT = "16700";
   private static Cluster cluster;

@@ -127,15 +127,18 @@ class ClusterControlIT {
     cluster.transferTo(drained);
     cluster.awaitHealthy();
     cluster.drain(drained);
-    // The drain transfers leadership asynchronously. Wait for that, or it would undo the transfer
-    // below.
+    // Draining a node transfers its leadership asynchronously. Wait for that transfer, so that it
+    // cannot undo the explicit transfer below.
     cluster.awaitLeaderOtherThan(drained);
     cluster.heal();
     cluster.transferTo(drained);
     assertEquals(drained, cluster.leader());
   }
 
-  /** The node shares its disk with the other nodes and with the test. */
+  /**
+   * The test kit must refuse to stall a disk that the node shares with the other nodes and the
+   * test.
+   */
   @Test
   void rejectsStallingASharedDisk() {
     var node = cluster.leader();

@@ -104,8 +104,8 @@ class ConsistencyCheckIT {
   }
 
   /**
-   * Checks that an inconsistency is detected without a scrub if it affects the result of a later
-   * write.
+   * Tampers with a key's version on a replica, and checks that the replica halts when a later write
+   * to that key makes its digest diverge, without any scrub.
    */
   private static void divergeReplicaDigest(Cluster cluster) throws IOException {
     var victim = cluster.followers().getFirst();
@@ -130,7 +130,10 @@ class ConsistencyCheckIT {
     node.terminate();
   }
 
-  /** Repeats the scrub while the leader has not yet reconnected to a restarted node. */
+  /**
+   * Retries a scrub until it covers every node. A scrub skips a restarted node until the leader has
+   * reconnected to it.
+   */
   private static ScrubReport completeScrub(Cluster cluster) {
     return Await.value(
         "a scrub checks every node",

@@ -92,8 +92,8 @@ class DamagedFileIT {
   }
 
   /**
-   * Scans the node until it halts. The scans expose corruption that the node's own work has not
-   * reached, and must fail once it has halted.
+   * Scans the node's keys until the node halts. The scans make the node read corrupt blocks that it
+   * might not read otherwise, and they must fail once it has halted.
    */
   private static void awaitHalted(Cluster cluster, ClusterNode node) {
     Await.until(

@@ -71,7 +71,7 @@ class DivergedHistoryIT {
     cluster.node(2).pause();
     cluster.node(3).start();
     promote(cluster.node(3), true);
-    former.start(); // a tail from an earlier epoch is not a divergence
+    former.start(); // n1 can rejoin, because its extra write is from an older epoch
     Await.until(
         "n1 follows n3",
         Cluster.TIMEOUT,
@@ -126,7 +126,7 @@ class DivergedHistoryIT {
     discarded.forEach(ClusterNode::kill);
     discarded.forEach(ClusterNode::wipe);
     kept.start();
-    promote(kept, true); // no replica is left to confirm its epoch
+    promote(kept, true); // forced, because all its replicas were wiped
     cluster.recreateClient().awaitWritable(Cluster.TIMEOUT);
     discarded.forEach(node -> node.start("membership.allow_bootstrap=false"));
     cluster.awaitAllServing();
@@ -156,8 +156,8 @@ class DivergedHistoryIT {
   }
 
   /**
-   * Returns the node's status. Uses a new client, because a client that has seen the other history
-   * would reject the response.
+   * Returns the node's status. Uses a new client, because a client that has talked to the other
+   * side of the split brain would reject this node's response.
    */
   private static NodeStatus status(ClusterNode node) {
     try (var client = clientOf(node)) {

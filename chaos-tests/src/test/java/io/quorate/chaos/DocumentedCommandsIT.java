@@ -39,13 +39,17 @@ class DocumentedCommandsIT {
         assertEquals(0, result.status(), page + ": " + command + "\n" + result.output());
       }
     } finally {
-      // The status is ignored, because the page may already have deleted the cluster.
+      // Ignore the exit status, because the documented commands may already have deleted the
+      // cluster.
       if (Files.exists(directory.resolve(".quorate"))) run(directory, "./quorate down");
       Files.delete(launcher);
     }
   }
 
-  /** Shadows Maven, so that the launcher cannot rebuild the classes that other tests are using. */
+  /**
+   * Hides Maven behind a stub, so that the {@code quorate} launcher script cannot rebuild the
+   * classes that other tests are using.
+   */
   private static void disableMaven(Path directory) throws IOException {
     var mvn = Files.createDirectory(directory.resolve("bin")).resolve("mvn");
     Files.writeString(mvn, "#!/bin/sh\necho 'build the jar before running this test'\nexit 1\n");

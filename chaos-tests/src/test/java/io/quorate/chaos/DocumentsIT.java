@@ -64,7 +64,10 @@ class DocumentsIT {
   /** The number of full-text and hybrid queries that are compared across all nodes at the end. */
   private static final int QUERIES = Scale.of(50, 1_000);
 
-  /** The minimum number of searches required after writes, and likewise after deletes. */
+  /**
+   * The minimum number of searches that must succeed right after a write. The same minimum applies
+   * to searches after a delete.
+   */
   private static final int MIN_SEARCHES = Scale.of(50, 10_000);
 
   /** The number of linearizable searches on another node that found a just-written document. */
@@ -76,7 +79,7 @@ class DocumentsIT {
   private volatile boolean stopped;
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.HOURS) // needed at full scale
+  @Timeout(value = 1, unit = TimeUnit.HOURS) // the full-scale run is slow
   void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
     Cluster.named("documents")
         .run(
@@ -90,7 +93,7 @@ class DocumentsIT {
               var writers = new Writer[THREADS];
               try (var kills =
                   RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
-                while (kills.injections() == 0) { // so the first leader dies during an import
+                while (kills.injections() == 0) { // keep importing until a leader is killed
                   upsertFiller(documents.withTimeout(Cluster.TIMEOUT), random);
                 }
                 fill(documents.withTimeout(Cluster.TIMEOUT), random);
@@ -150,7 +153,10 @@ class DocumentsIT {
     };
   }
 
-  /** Rebuilding the indexes instead would take minutes for a large collection. */
+  /**
+   * A wiped node must copy the search indexes during its full sync, because rebuilding them would
+   * take minutes for a large collection.
+   */
   @Test
   void wipedNodeReceivesIndexesInsteadOfRebuildingThem() throws Exception {
     Cluster.named("documents-wiped")
@@ -210,7 +216,7 @@ class DocumentsIT {
   private static boolean hasCommit(Path indexes) throws IOException {
     try (var files = Files.walk(indexes)) {
       return files.anyMatch(each -> each.getFileName().toString().startsWith("segments_"));
-    } catch (NoSuchFileException e) { // or the index is being replaced
+    } catch (NoSuchFileException e) { // the index is missing or being replaced
       return false;
     }
   }

@@ -42,8 +42,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 @Tag(Tier.CONSENSUS)
 class DrillIT {
   /**
-   * A limit on the write gap that is far above any documented bound, because tighter timing checks
-   * are unreliable on a shared machine.
+   * The longest time without an acknowledged write that the tests accept. It is far above any
+   * documented bound, because tighter timing checks are unreliable on a shared machine.
    */
   private static final String GENEROUS_MAX_GAP = "20s";
 
@@ -81,7 +81,7 @@ class DrillIT {
         QuorateClient.builder()
             .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
             .build();
-    up("ci"); // keeps leaders stable on a busy machine
+    up("ci"); // long timeouts avoid spurious elections on a busy machine
   }
 
   private static void up(String preset, String... settings) {
@@ -312,7 +312,8 @@ class DrillIT {
     }
   }
 
-  // The root user of a user namespace cannot create cgroups.
+  // Returns why the partition drill cannot run on this machine. It needs real root privileges,
+  // because the root user of a user namespace cannot create cgroups.
   private static Optional<String> missingForPartition() {
     return Privileges.missingForNetworks().or(Privileges::missingForMounts);
   }

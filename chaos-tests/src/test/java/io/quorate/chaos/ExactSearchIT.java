@@ -69,7 +69,7 @@ class ExactSearchIT {
   private final AtomicInteger changes = new AtomicInteger();
 
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS) // needed at full scale
+  @Timeout(value = 2, unit = TimeUnit.HOURS) // the full-scale run is slow
   void exactSearchMatchesTheLogAtTheAppliedIndex() throws Exception {
     Cluster.named("exact-search")
         .jvm(List.of("-XX:TieredStopAtLevel=" + Scale.of(1, 4)))

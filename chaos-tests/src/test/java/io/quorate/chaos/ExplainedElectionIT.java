@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Forces leader changes in five different ways, without informing the nodes, and checks that the
- * election records identify each cause.
+ * Forces leader changes in five different ways, and checks that the cluster's election records
+ * identify each cause although the nodes are not told which fault was injected.
  */
 @Tag(Tier.CONSENSUS)
 class ExplainedElectionIT {
@@ -35,7 +35,10 @@ class ExplainedElectionIT {
 
   private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.REQUESTED);
 
-  /** How long to wait for the former leader to rejoin and report its own measurements. */
+  /**
+   * How long to wait for the former leader to rejoin and add its own view of the failure to the
+   * election record.
+   */
   private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
 
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
@@ -104,8 +107,8 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Checks the final election records against the injected faults, ignoring any earlier versions of
-   * the records.
+   * Checks that the final version of each election record names the injected fault as the cause. A
+   * record may name another cause until the former leader has updated it.
    */
   private static void assertCausesIdentified(
       List<Injected> injections, List<Long> terms, Cluster cluster) {
@@ -212,8 +215,8 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Waits for the former leader to amend the election record. No amendment is expected after a kill
-   * or a requested transfer.
+   * Waits for the former leader to add its own view of the failure to the election record. No such
+   * update is expected if the leader was killed or was asked to transfer leadership.
    */
   private static void awaitAmendment(Cluster cluster, long afterTerm) {
     try {

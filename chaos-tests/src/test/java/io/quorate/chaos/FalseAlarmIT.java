@@ -23,9 +23,9 @@ class FalseAlarmIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(7);
 
   /**
-   * The maximum number of terms that the false alarms may use. The same process can be suspected
-   * once every three seconds. Each resulting election uses a term, as does each election that is
-   * lost to the leader's longer log.
+   * The maximum number of Raft terms that the followers may use up by wrongly suspecting the
+   * leader. They can suspect the same process once every three seconds. Each resulting election
+   * uses a term, as does each election that a follower loses because the leader's log is longer.
    */
   private static final int MAX_TERMS = 6;
 
@@ -70,8 +70,8 @@ class FalseAlarmIT {
     var term = cluster.status(leader).raft().term();
     try (var load = Load.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
-      // Leave the followers connected to each other. They must share their suspicions, or no
-      // election starts.
+      // Leave the followers connected to each other, because they start an early election only
+      // after telling each other that the leader appears to be dead.
       for (var follower : cluster.followers()) {
         network.reject(follower, leader, leader.port());
       }

@@ -126,7 +126,7 @@ class FollowerReadIT {
               "STALE READ: %s is %s, expected %s; %s", key, seen.value(), value, seen.evidence());
         }
       } catch (QuorateException | StatusRuntimeException e) {
-        // A failed read is acceptable as long as enough reads in the window succeed.
+        // Tolerate a failed read. The test checks separately that enough reads succeed.
       }
     }
   }

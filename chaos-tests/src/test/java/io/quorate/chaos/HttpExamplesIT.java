@@ -23,7 +23,7 @@ class HttpExamplesIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("typed-http")
-              .set("raft.election_timeout_min", "3s") // leader must outlast the curl call
+              .set("raft.election_timeout_min", "3s") // no election during a curl call
               .set("raft.election_timeout_max", "4s"));
 
   private final Cluster cluster = SHARED.get();

@@ -70,7 +70,7 @@ class IdleConnectionsIT {
       sockets.add(socket);
       socket.setSoTimeout(Math.toIntExact(ACCEPT_TIMEOUT.toMillis()));
       try {
-        var _ = socket.getInputStream().read(); // the server sends its preface unprompted
+        var _ = socket.getInputStream().read(); // waits for the server's HTTP/2 preface
       } catch (SocketTimeoutException full) {
         return;
       } catch (SocketException closed) {

@@ -26,10 +26,16 @@ import org.junit.jupiter.api.Test;
 class InjectedBugsIT {
   private static final int NODES = 3;
 
-  /** The number of operations per window, enough to trigger the bug. */
+  /**
+   * The number of operations that must succeed in each phase of a scenario, which is enough to
+   * trigger the injected bug.
+   */
   private static final int OPERATIONS = 200;
 
-  /** The number of operations for scenarios without faults, which have only one window. */
+  /**
+   * The number of operations that must succeed in a scenario without faults. It is higher because
+   * such a scenario has only one phase.
+   */
   private static final int UNDISTURBED_OPERATIONS = 600;
 
   @Test

@@ -100,8 +100,8 @@ class LaggingReplicaIT {
   }
 
   /**
-   * Waits until both the leader and the replica report the expected status, and returns the
-   * replica's own report.
+   * Waits until both the leader and the replica itself report the expected status for the replica,
+   * and returns the status that the replica reports.
    */
   private static NodeStatus awaitBoth(
       Cluster cluster,

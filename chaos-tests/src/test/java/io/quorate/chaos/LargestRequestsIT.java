@@ -82,7 +82,7 @@ class LargestRequestsIT {
   @SuppressWarnings("NullAway.Init")
   private ClusterNode node;
 
-  /** Sends a request on the numbered connection and returns OK or the error code. */
+  /** Sends a request on the connection with the given index, and returns "OK" or the error code. */
   private interface Sender {
     String send(int client) throws Exception;
   }
@@ -426,7 +426,10 @@ class LargestRequestsIT {
     }
   }
 
-  /** Returns the outcome of the last reply. */
+  /**
+   * Sends a frame of requests on a gRPC stream, and returns "OK" or the error code of the last
+   * reply.
+   */
   private String stream(int client, ClientFrame frame) throws Exception {
     var result = new CompletableFuture<String>();
     StreamObserver<ClientFrame> requests =

@@ -16,8 +16,8 @@ class LeaderKilledIT {
   private static final int WRITERS = 8;
 
   /**
-   * A limit on the write gap that is far above any documented bound, because tighter timing checks
-   * are unreliable on a shared machine.
+   * The longest time without an acknowledged write that the test accepts. It is far above any
+   * documented bound, because tighter timing checks are unreliable on a shared machine.
    */
   private static final Duration GENEROUS_MAX_GAP = Duration.ofSeconds(15);
 

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a lock holder is notified through {@code LeaseKeepAlive.ended()} before another client
- * can acquire its lock. Each round changes the leader and then cuts off the holder while another
- * client waits for the locks. Both clients run in one process, so their timestamps are comparable.
- * Every second round of 100 leases starts after a minute without writes.
+ * can acquire its lock. Each round changes the leader and then pauses the only node that the holder
+ * uses, while another client waits for the locks. Both clients run in one process, so their
+ * timestamps are comparable. Every second round of 100 leases starts after a minute without writes.
  */
 @Tag(Tier.CONSENSUS)
 class LockHandoverIT {
@@ -165,7 +165,7 @@ class LockHandoverIT {
 
   private void checkOrder(Bytes lock, long pausedAt, @Nullable Long notifiedAt, long acquiredAt) {
     if (notifiedAt != null && notifiedAt < pausedAt) {
-      return; // inconclusive: expired before the pause
+      return; // inconclusive: the lease expired before the node was paused
     }
     checked++;
     if (notifiedAt == null) {

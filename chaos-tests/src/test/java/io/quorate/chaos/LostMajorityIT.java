@@ -36,7 +36,7 @@ class LostMajorityIT {
   @Test
   void lastVoterRecoversAndRejoiningNodesReportTheirRolledBackWrites() throws Exception {
     Cluster.named("lost-majority")
-        .set("raft.election_timeout_min", "3s") // the leader must still log the pending write
+        .set("raft.election_timeout_min", "3s") // delays the leader's step-down
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
@@ -129,7 +129,10 @@ class LostMajorityIT {
         () -> line + " for " + write);
   }
 
-  /** Checks that each key is shown once, although two nodes have a rollback file with it. */
+  /**
+   * Checks that {@code rollback show} lists each key once, although the key is in the rollback
+   * files of two nodes.
+   */
   private void show() {
     assertEquals(
         List.of(

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests nodes that restart with their data at a different address. */
 @Tag(Tier.CONSENSUS)
 class MovedNodesIT {
-  /** The time limit for rediscovery, which takes about 5 s on an idle machine. */
+  /**
+   * How long the nodes may take to discover each other's new addresses. This takes about 5 s on an
+   * idle machine.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(50);
 
   @Test

@@ -69,8 +69,9 @@ final class PowerCuts {
 
   private void cutAfter(Cluster cluster, Event event) throws IOException {
     var identities = identities(cluster);
-    // btrfs loses the rename of a segment that has not been fsynced since the last commit of the
-    // file system. So commit now, and start the load only after the event.
+    // Btrfs can lose the rename of a log segment that has not been fsynced since the file system's
+    // last commit. To provoke this, sync the file system now and start the load only after the
+    // event.
     disks.forEach(LoopDisk::sync);
     var written = trigger(cluster, event);
     try (var load = Load.start(cluster.client(), WRITERS)) {
@@ -98,14 +99,17 @@ final class PowerCuts {
     }
   }
 
-  /** Causes the event, and returns the keys that were written for it. */
+  /**
+   * Triggers the event that precedes the power cut, and returns the keys that were written to
+   * trigger it.
+   */
   private List<String> trigger(Cluster cluster, Event event) throws IOException {
     var written = new ArrayList<String>();
     var leader = cluster.leader();
     var other = cluster.followers().getFirst().name();
     switch (event) {
       case ELECTION ->
-          Await.until( // rejected while the target is slow to respond
+          Await.until( // retry, because a transfer to a slow node is rejected
               other + " is the leader",
               Cluster.TIMEOUT,
               () ->

@@ -32,8 +32,9 @@ class PrimaryReplicaIT {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The timeout for a write that must reach the primary's log although no replica responds. The
-   * primary accepts such writes for one minimum election timeout.
+   * The client timeout for a write that the primary must append to its log although no replica
+   * responds. The primary keeps accepting writes for one minimum election timeout after it loses
+   * its replicas.
    */
   private static final Duration PENDING_WRITE_TIMEOUT = Duration.ofSeconds(3);
 
@@ -160,7 +161,8 @@ class PrimaryReplicaIT {
               cluster.node(1).start();
               cluster.node(2).wipe();
               cluster.node(2).start();
-              // The replica may have been promoted before it lost its disk.
+              // The restarted primary must not accept writes yet, because it cannot rule out that
+              // the replica was promoted before it lost its disk.
               cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
               cluster
                   .client()

@@ -131,7 +131,7 @@ class ReturningPrimaryIT {
       clients.forEach(client -> client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new"));
       others.forEach(ClusterNode::pause);
       former.resume();
-      if (async) { // still accepts writes from clients unaware of the epoch
+      if (async) { // an async primary accepts writes until it learns of the promotion
         Await.until(
             "the former primary acknowledges a write",
             Cluster.TIMEOUT,
@@ -202,7 +202,7 @@ class ReturningPrimaryIT {
                             .allMatch(node -> cluster.status(node).storage().durableIndex() > 0),
                     cluster::describe);
                 load.awaitAcknowledged(300);
-                disks.reversed().forEach(LoopDisk::cutPower); // replicas first
+                disks.reversed().forEach(LoopDisk::cutPower); // cuts the replicas' power first
                 cluster.nodes().forEach(ClusterNode::kill);
                 load.stop();
                 disks.forEach(LoopDisk::restorePower);
@@ -375,8 +375,8 @@ class ReturningPrimaryIT {
   }
 
   /**
-   * Waits until a promotion of the node can be planned. The node may still be starting or entering
-   * an epoch.
+   * Waits until a dry run of the node's promotion succeeds. A dry run can fail while the node is
+   * starting or joining a new epoch.
    */
   private static void awaitPlan(Cluster cluster, ClusterNode node) {
     Await.until(

@@ -25,8 +25,8 @@ class StalledDiskIT {
   private static final int MEGABYTES = 256;
 
   /**
-   * The time limit for the first write after the stall. The documented bound is 3 s; the
-   * reduced-scale run allows more for a busy machine.
+   * The time limit for the first write after the disk stalls. The documented bound is 3 s, which
+   * the full-scale run enforces. The default run allows more, because the machine may be busy.
    */
   private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(15, 3));
 
@@ -94,7 +94,7 @@ class StalledDiskIT {
         Report.line("%s: %s", stalled, cluster.status(stalled).reason().orElse(""));
         load.awaitAcknowledged(100);
       } finally {
-        heal.accept(disk(stalled)); // otherwise the process cannot be killed
+        heal.accept(disk(stalled)); // a process on a stalled disk cannot be killed
       }
 
       cluster.awaitAllServing();

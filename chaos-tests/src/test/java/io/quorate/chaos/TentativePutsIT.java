@@ -39,7 +39,7 @@ class TentativePutsIT {
     Cluster.named("tentative-puts")
         .set("replication.mode", "async")
         .set("replication.auto_failover", "true")
-        .set("raft.election_timeout_min", "3s") // how long a leader lasts without followers
+        .set("raft.election_timeout_min", "3s") // delays the leader's step-down
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
@@ -79,7 +79,8 @@ class TentativePutsIT {
     var conditional = inBackground(() -> other.put(Bytes.utf8("new"), Bytes.utf8("1"), absent));
     var majority =
         inBackground(() -> kv.withWriteConcern(WriteConcern.MAJORITY).put("majority", "1"));
-    // Acts like a client that does not support tentative responses.
+    // This raw gRPC call acts like a client that does not accept acknowledgments before commit, so
+    // the put times out.
     assertThrows(
         RuntimeException.class, () -> leader.direct().put("old", "1", Duration.ofMillis(300)));
     assertFalse(CompletableFuture.anyOf(ownRead, otherRead, conditional, majority).isDone());
@@ -130,7 +131,8 @@ class TentativePutsIT {
     leader.kill();
     followers.forEach(ClusterNode::start);
 
-    // The new leader's log is shorter than the reader's token.
+    // The reader's consistency token refers to a write that the new leader does not have, so the
+    // client must report the loss.
     assertThrows(WriteLostException.class, () -> reader.kv().get("key"));
     assertThrows(WriteLostException.class, () -> writer.kv().put("key", "refused"));
     var session = reader.kv().withConsistency(Consistency.SESSION);

@@ -70,8 +70,8 @@ class UnknownOutcomeIT {
       List<UnknownWrite> unknown;
       try {
         unknown = writeDuringFault(shortTimeoutClient, round, leader::pause);
-        // Resolve half on the new leader while the old one is still paused, and the rest after it
-        // resumes.
+        // Resolve half of the unknown outcomes on the new leader while the old leader is still
+        // paused, and the rest after the old leader resumes.
         resolve(unknown.subList(0, unknown.size() / 2), resolved);
       } finally {
         leader.resume();
@@ -103,7 +103,8 @@ class UnknownOutcomeIT {
                     shortTimeoutClient.kv().withTimeout(BELOW_ELECTION_TIMEOUT), prefix, after));
       }
     }
-    // Interleave the two groups, so that each half of the list contains both kinds.
+    // Interleave the writes sent before and after the fault, so that each half of the list
+    // contains both kinds.
     var all = new ArrayList<UnknownWrite>();
     while (!before.isEmpty() || !after.isEmpty()) {
       Stream.of(before, after).map(Queue::poll).filter(Objects::nonNull).forEach(all::add);

@@ -25,16 +25,16 @@ class UnwritableDirectoryIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(Scale.of(3, 15));
 
   /**
-   * The time limit for the first write after the fault. The documented bound is 10 s; the
-   * reduced-scale run allows more for a busy machine.
+   * The time limit for the first write after the fault. The documented bound is 10 s, which the
+   * full-scale run enforces. The default run allows more, because the machine may be busy.
    */
   private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(40, 10));
 
   @SuppressWarnings("ImmutableEnumChecker") // method references without state
   private enum Part {
     /**
-     * {@code raft-meta} cannot be replaced, but entries can still be appended to the open log
-     * segment.
+     * The node cannot replace {@code raft-meta}, the file that stores its term and vote, but can
+     * still append entries to the open log segment.
      */
     VOTE(node -> node.group().resolve("current"), false),
     LOG(node -> node.group().resolve("current"), true),

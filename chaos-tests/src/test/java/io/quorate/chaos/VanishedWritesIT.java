@@ -21,7 +21,10 @@ class VanishedWritesIT {
     assertEquals(List.of(), outcome.vanished());
   }
 
-  /** A control experiment that shows that the semi-sync test is able to fail. */
+  /**
+   * Async mode must lose observed writes. This control experiment shows that the same check in
+   * semi-sync mode would detect a loss.
+   */
   @Test
   void asyncLosesObservedWrites() throws Exception {
     assertFalse(VanishedWrites.round(Seed.value(), "async").vanished().isEmpty());

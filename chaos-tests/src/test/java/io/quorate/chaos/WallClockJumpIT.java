@@ -26,8 +26,8 @@ class WallClockJumpIT {
   private static final Duration TTL = Duration.ofMinutes(10);
 
   /**
-   * How far cluster time must advance in the log after each change, so that a wrong expiration
-   * would show up.
+   * How far the log's timestamps must advance after each clock jump, so that a premature lease or
+   * session expiration has time to occur.
    */
   private static final long OBSERVATION_MS = 1_500;
 

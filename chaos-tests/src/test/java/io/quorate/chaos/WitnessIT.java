@@ -19,7 +19,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a cluster of two data nodes and a witness, which votes and stores the log but has no data.
+ * Tests a cluster of two data nodes and a witness, which votes and stores the log but no keys or
+ * documents.
  */
 class WitnessIT {
   /** The amount of data to write, chosen to exceed the nodes' log retention. */

@@ -107,8 +107,8 @@ public final class ChangeFeeds implements Checker {
     if (order <= 0) {
       return order == 0 ? "feed-duplicate" : "feed-order";
     }
-    // A prefix feed sees only some positions of an entry, so gaps are left to the cross-feed
-    // check.
+    // A feed filtered by key prefix legitimately skips changes, so gaps are detected by comparing
+    // feeds with each other instead.
     return "";
   }
 

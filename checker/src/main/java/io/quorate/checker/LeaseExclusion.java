@@ -26,9 +26,10 @@ public final class LeaseExclusion implements Checker {
    */
   private record Hold(Operation grant, long end) {
     /**
-     * Returns whether this hold conflicts with {@code later}, whose grant completed no earlier than
-     * this one. If {@code later} had already expired when its response arrived, it may have ended
-     * before this hold began, so it conflicts only if it was requested during this hold.
+     * Returns whether two clients definitely held the lock at the same time. The grant of {@code
+     * later} must not have completed before this one. If its lease had already expired when the
+     * response arrived, it may have ended before this interval began, so it conflicts only if it
+     * was requested during this interval.
      */
     boolean conflictsWith(Hold later) {
       Operation other = later.grant;

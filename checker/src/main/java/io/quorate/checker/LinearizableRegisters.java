@@ -101,8 +101,8 @@ public final class LinearizableRegisters implements Checker {
   }
 
   /**
-   * Looks for violations that can be found without a search, which allows a more specific
-   * explanation.
+   * Looks for violations that are evident without searching for a linearization, because they can
+   * be explained more precisely.
    */
   private Optional<Violation> checkWithoutSearch(String key, List<Operation> operations) {
     var versions = new VersionClaims(key, operations).violation();
@@ -155,8 +155,9 @@ public final class LinearizableRegisters implements Checker {
   }
 
   /**
-   * Returns the initial states to search from. If the initial state is unknown, these are all
-   * states observed before the first mutation definitely took effect, plus one unobserved state.
+   * Returns the register states from which to search for a linearization. If the initial state is
+   * unknown, the candidates are all states observed before the first write definitely took effect,
+   * plus one state that no operation observes.
    */
   private Set<Integer> initialStates(Register register) {
     var states = new LinkedHashSet<Integer>();

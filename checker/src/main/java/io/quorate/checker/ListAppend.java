@@ -173,7 +173,8 @@ public final class ListAppend implements Checker {
           var next = order.subList(length, length + 1);
           add(graph, reader, writers(read.key(), next, orders, numbers).get(0), Kind.RW);
         } else {
-          // Unobserved appends are ordered after all observed ones.
+          // An append that no read observed must come after all appends to that key that were
+          // observed.
           unobservedWriters
               .getOrDefault(read.key(), List.of())
               .forEach(later -> add(graph, reader, numbers.get(later), Kind.RW));

@@ -1,18 +1,19 @@
 package io.quorate.checker;
 
 /**
- * Finds the quiescent points of a register's history at which the state is the same in every
- * linearization. The segments between such points can be searched independently.
+ * Finds the points in a register's history at which no acknowledged operation is in flight and the
+ * state is the same in every linearization. The segments between such points can be searched
+ * independently.
  */
 record Quiescence(Register register) {
 
   /**
-   * Returns an array that marks the first operation after each quiescent point with a certain
-   * state.
+   * Returns an array that marks the first operation after each quiescent point (no acknowledged
+   * operation in flight) at which the register's state is uniquely determined.
    *
-   * <p>The state is certain if two conditions hold. First, exactly one mutation since the previous
-   * quiescent point can be the last, or there was no mutation and the state was already certain.
-   * Second, no indeterminate operation produces a state that is observed after the previous point.
+   * <p>That requires two conditions. First, exactly one mutation since the previous quiescent point
+   * can be the last, or there was no mutation and the state was already determined. Second, no
+   * operation with an unknown outcome produces a state that is observed after the previous point.
    */
   boolean[] certain() {
     var done = register.acknowledged;
@@ -61,8 +62,8 @@ record Quiescence(Register register) {
   }
 
   /**
-   * Returns the number of mutations in the segment that no other mutation in the segment follows in
-   * real time.
+   * Returns how many mutations in [begin, end) could be linearized last, because no other mutation
+   * in that range began after they completed.
    */
   private int countPossiblyLast(int begin, int end) {
     var latest = Long.MIN_VALUE;

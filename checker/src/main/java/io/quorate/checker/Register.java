@@ -35,7 +35,10 @@ final class Register {
   /** The state of an absent key. */
   static final int ABSENT = 0;
 
-  /** Marks an operation that observes no state, produces no state, or has no rank. */
+  /**
+   * The placeholder for an operation that reads no register state, writes none, or has no position
+   * in the version order.
+   */
   static final int NONE = -1;
 
   final String key;
@@ -128,8 +131,8 @@ final class Register {
   }
 
   /**
-   * Returns whether the operation is a compare-and-set that expects a value, a condition that
-   * versions cannot express.
+   * Returns whether the operation is a compare-and-set that expects a particular value. Such a
+   * condition cannot be checked by comparing versions.
    */
   private static boolean observesValue(Operation operation) {
     return operation.f().equals(OperationKind.CAS) && from(operation) != null;
@@ -202,8 +205,8 @@ final class Register {
         deletes.add(operation);
       }
     }
-    // Match the earliest invocation to the lowest version. Any other valid matching can be
-    // reordered into this one.
+    // Attribute the lowest version without a known writer to the earliest write with an unknown
+    // outcome. Any other valid assignment can be reordered into this one.
     for (var orphan : orphans.entrySet()) {
       var possible = candidates.getOrDefault(orphan.getValue(), new ArrayDeque<>());
       var conditional = possible.stream().anyMatch(each -> each.f().equals(OperationKind.CAS));
@@ -342,7 +345,7 @@ final class Register {
     return values;
   }
 
-  /** Assigns numbers to states in the order in which they are encountered. */
+  /** Assigns consecutive integers to register states in the order in which they are encountered. */
   private abstract static class StateEncoder {
     int count;
 
@@ -359,7 +362,8 @@ final class Register {
     abstract int expected(Operation cas);
 
     /**
-     * Returns the state that corresponds to a replaced version, or {@code NONE} if it is unknown.
+     * Returns the register state that a conditional write of the given expected version overwrote,
+     * or {@code NONE} if it is unknown.
      */
     abstract int replaced(Version version);
 

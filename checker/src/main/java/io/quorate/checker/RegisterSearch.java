@@ -186,7 +186,10 @@ final class RegisterSearch {
     return false;
   }
 
-  /** Linearizes every minimal read that matches the current state. */
+  /**
+   * Linearizes every read that matches the register's current state and that no remaining operation
+   * precedes in real time.
+   */
   private void linearizeReads() {
     var limit = Long.MAX_VALUE;
     for (var i = next[count]; i != count && invokedAt[i] <= limit; i = next[i]) {
@@ -198,7 +201,10 @@ final class RegisterSearch {
     }
   }
 
-  /** Fills the window with the minimal operations: those that no remaining operation precedes. */
+  /**
+   * Collects the operations that may be linearized next: those that no remaining operation precedes
+   * in real time.
+   */
   private void fillWindow() {
     windowSize = 0;
     horizon = Long.MAX_VALUE;
@@ -253,8 +259,8 @@ final class RegisterSearch {
   }
 
   /**
-   * Adds the indeterminate operations that can produce the state {@code wanted}. Unconditional
-   * writes are interchangeable, so only the first is added.
+   * Adds as candidates the writes with an unknown outcome that can produce the register state
+   * {@code wanted}. Unconditional writes are interchangeable, so only the first is added.
    */
   private void addIndeterminate(int wanted, Choices found) {
     if (wanted == Register.NONE || wanted == state) {
@@ -275,8 +281,9 @@ final class RegisterSearch {
   }
 
   /**
-   * Like {@link #fits}, but for an indeterminate mutation, whose own observation is not counted in
-   * {@code mustObserve}.
+   * Returns whether a mutation with an unknown outcome can be linearized in the current state.
+   * Unlike in {@link #fits}, the mutation is not counted in {@code mustObserve}, the operations
+   * that still have to observe a state.
    */
   private boolean fitsIndeterminate(int observes, int produces, int rank) {
     return (observes == Register.NONE || observes == state)
@@ -376,8 +383,8 @@ final class RegisterSearch {
   }
 
   /**
-   * Discards the backtracking state at a quiescent point whose state is certain, because every
-   * other linearization of the prefix leads to the same state.
+   * Discards the backtracking stack. Called when no operation is in flight and every linearization
+   * so far leads to the same register state, so that revisiting earlier choices cannot help.
    */
   private void discardPrefix() {
     var first = next[count];
@@ -407,7 +414,10 @@ final class RegisterSearch {
     }
   }
 
-  /** A memoization key. Equal configurations have the same possible continuations. */
+  /**
+   * The key under which a visited search state is memoized. Equal keys have the same possible
+   * continuations, so each is explored only once.
+   */
   private static final class Configuration {
     private final int[] numbers;
 
@@ -486,8 +496,9 @@ final class RegisterSearch {
   }
 
   /**
-   * Returns a remaining operation that must observe the current state, if the given mutation is
-   * otherwise applicable but would replace that state permanently. Returns null otherwise.
+   * Returns a remaining operation that still has to observe the register's current state, and so
+   * prevents the given mutation from overwriting that state permanently. Returns null if there is
+   * none, or if the mutation is not applicable anyway.
    */
   private @Nullable Operation observerBlockedBy(int mutation) {
     var observes = register.observes[mutation];
@@ -504,7 +515,10 @@ final class RegisterSearch {
     return null;
   }
 
-  /** Returns the deepest dead end, or null if the search has not reached one. */
+  /**
+   * Returns the point at which the longest partial linearization got stuck, or null if the search
+   * never got stuck.
+   */
   @Nullable DeadEnd deadEnd() {
     return deadEnd;
   }

@@ -58,8 +58,9 @@ final class Writers {
   }
 
   /**
-   * Returns whether {@code read} returned a definitely older value than {@code other}. Returns
-   * false if {@code other} found the key absent, because it may have observed the initial state.
+   * Returns whether the value that {@code read} returned is definitely older than the one that
+   * {@code other} returned. Returns false if {@code other} found the key absent, because that may
+   * have been the initial state.
    */
   boolean isOlderThanRead(Operation read, Operation other) {
     if (other.result() == null) {

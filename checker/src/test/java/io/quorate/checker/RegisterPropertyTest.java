@@ -125,7 +125,8 @@ class RegisterPropertyTest {
         value = newValue;
         version += newValue == null ? 0 : 1;
       }
-      // 0 loses the request, 1 rejects it, and 2 and 3 lose the response.
+      // In scenario 0 the request is lost, in 1 it is rejected, and in 2 and 3 the response is
+      // lost.
       var outcome =
           scenario == 0 || scenario == 2 || scenario == 3
               ? Outcome.INFO

@@ -36,7 +36,8 @@ public abstract class ClientCommand extends Subcommand {
         && e.outcome() == Outcome.NOT_APPLIED
         && e.node().isEmpty()
         && client.topology().nodes().isEmpty()
-        // Some commands contact a node that is named by an option instead.
+        // Check that the error names one of the endpoints, because some commands contact a node
+        // given by another option instead.
         && root().endpoints().stream().anyMatch(String.valueOf(e.getMessage())::contains);
   }
 }

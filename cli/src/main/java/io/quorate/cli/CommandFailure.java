@@ -112,7 +112,8 @@ public final class CommandFailure extends RuntimeException {
   }
 
   /**
-   * Returns the failure of a command that reached none of its endpoints, with the cause for each.
+   * Returns the failure for a command that could not reach any endpoint. The message includes the
+   * connection error of each endpoint.
    */
   static CommandFailure unreachable(List<String> endpoints, QuorateException e) {
     var failure = of(e);
@@ -143,7 +144,7 @@ public final class CommandFailure extends RuntimeException {
 
   /**
    * Returns the exit code for a client exception. Exit codes 2, 3 and 5 guarantee that nothing was
-   * applied, so the outcome takes precedence over the error code.
+   * applied, so whether the write may have been applied takes precedence over the error code.
    */
   private static int exitCode(QuorateException e) {
     return e.outcome() == Outcome.NOT_APPLIED ? exitCode(e.code().name()) : ExitCode.UNKNOWN;
@@ -173,8 +174,8 @@ public final class CommandFailure extends RuntimeException {
   }
 
   /**
-   * Returns the failure of one write in a command that sends many. Exit code 3 becomes 4 if any
-   * other write may have been applied.
+   * Converts the failure of one write in a command that sends many writes. Exit code 3 (nothing was
+   * applied) becomes 4 (outcome unknown) if any of the other writes may have been applied.
    *
    * @param anyApplied whether an earlier write succeeded
    * @param inFlight the remaining writes; this method waits for their outcomes

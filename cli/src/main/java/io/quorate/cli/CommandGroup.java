@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
  */
 public abstract class CommandGroup implements Runnable {
   @Spec
-  @SuppressWarnings("NullAway.Init") // by picocli
+  @SuppressWarnings("NullAway.Init") // injected by picocli
   private CommandSpec spec;
 
   @Override

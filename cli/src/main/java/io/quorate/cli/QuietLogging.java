@@ -16,7 +16,10 @@ final class QuietLogging {
 
   private QuietLogging() {}
 
-  /** Applies the settings. Must be called before any logger is requested. */
+  /**
+   * Disables logging and the unneeded library features. Must be called before any logger is
+   * requested.
+   */
   static void install() {
     GRPC.setLevel(Level.OFF);
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");

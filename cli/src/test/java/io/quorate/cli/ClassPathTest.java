@@ -7,8 +7,9 @@ import java.net.URL;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the class path order. The test class path has the same order as the runnable jar, because
- * both follow the dependency order.
+ * Checks that Quorate's patched Ratis class precedes the original on the class path. The test's
+ * class path has the same order as the runnable jar's, because both follow Maven's dependency
+ * order.
  */
 class ClassPathTest {
   @Test

@@ -113,12 +113,18 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     return leader;
   }
 
-  /** Sets the raw term that the cluster reports. */
+  /**
+   * Sets the term that the cluster reports, in the protocol's encoding, which also contains the
+   * epoch.
+   */
   public synchronized void setTerm(long rawTerm) {
     term = rawTerm;
   }
 
-  /** Reports data at risk without a number of writes, as a leader does after a restore. */
+  /**
+   * Makes the status report that writes are at risk without saying how many, as a leader does after
+   * a restore.
+   */
   public synchronized void reportUnknownRisk() {
     unknownRisk = true;
   }

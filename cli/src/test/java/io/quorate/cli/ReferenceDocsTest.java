@@ -62,7 +62,7 @@ class ReferenceDocsTest {
     assertDocumented(page, logged.stream().map(ErrorTables.Logged::message).toList());
   }
 
-  /** Asserts that each text starts a code span on the page. */
+  /** Asserts that each of the texts appears on the page at the start of a Markdown code span. */
   private static void assertDocumented(ReferencePage page, Collection<String> texts) {
     assertFalse(texts.isEmpty(), "found nothing to document; the source code may have moved");
     assertEquals(

@@ -1,8 +1,9 @@
 package io.quorate.client;
 
 /**
- * Indicates that an operation was resolved as not applied and can never be applied, or that a
- * promotion ended with a primary other than the requested one.
+ * Indicates that an operation was aborted. Either a write was found not to have been applied and is
+ * now prevented from ever being applied, or a promotion ended with a primary other than the
+ * requested one.
  */
 public final class AbortedException extends QuorateException {
   private static final long serialVersionUID = 1;

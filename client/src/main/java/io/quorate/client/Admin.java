@@ -45,8 +45,8 @@ public interface Admin {
    * <p>Unlike {@link #status}, this method detects a partition between nodes that the client can
    * all reach. An unresponsive endpoint delays the call by up to about two seconds.
    *
-   * @return the view of the most recent leader, or of the best-informed node if there is no leader,
-   *     with a {@linkplain ClusterStatus.Health#warnings warning} for each disagreement
+   * @return the status reported by the most recent leader, or by the best-informed node if there is
+   *     no leader, with a {@linkplain ClusterStatus.Health#warnings warning} for each disagreement
    * @throws QuorateException if no node responds within the timeout
    */
   ClusterStatus statusFromAllEndpoints();
@@ -73,8 +73,8 @@ public interface Admin {
    * Recovers from the permanent loss of a majority of the voters by continuing with the reachable
    * members. Missing members that return later follow the new leader and regain their votes.
    *
-   * @param dataLoss whether to proceed although writes that only the missing members stored may be
-   *     lost
+   * @param dataLoss whether to accept the possible loss of writes that are stored only on the
+   *     missing members
    * @return the new epoch and its leader
    * @throws UnsafeOperationException if a possible loss is not accepted, the reachable members have
    *     a leader, or the cluster has a single primary (use {@link Replication#promote} instead);
@@ -213,7 +213,7 @@ public interface Admin {
   ResyncStatus startResync(String node);
 
   /**
-   * Reports the progress of a node's resync.
+   * Reports the progress of a resync, which replaces a node's data with a copy of the leader's.
    *
    * @param node the name or ID of the node
    * @return the status of the resync in progress, or of the last one since the node started
@@ -226,9 +226,9 @@ public interface Admin {
    * Reports how much of the log {@link #restore} would keep, without changing anything.
    *
    * @param backup the backup to restore
-   * @return the index of the last log entry that would be kept. An index below the backup's own
-   *     means that the cluster's history has diverged from the backup's.
-   * @throws UnsafeOperationException if the backup is from a history that the cluster does not know
+   * @return the index of the last log entry that would be kept. An index below the backup's last
+   *     index means that the cluster's history has diverged from the backup's.
+   * @throws UnsafeOperationException if the cluster does not recognize the backup's history
    * @throws QuorateException if the call fails or times out
    */
   long planRestore(RestorePoint backup);
@@ -241,8 +241,8 @@ public interface Admin {
    * nodes switch over. Writes made after the backup are lost, and a client whose last write was
    * lost gets a {@link WriteLostException}.
    *
-   * <p>Unlike {@code quorate backup restore}, this method does not write to the repository. The
-   * repository learns of the restore with the cluster's next backup.
+   * <p>Unlike {@code quorate backup restore}, this method does not write to the backup repository.
+   * The cluster's next backup records the restore there.
    *
    * @param backup the backup to restore
    * @param progress a callback that receives each node's copy progress, by node name, several times
@@ -267,7 +267,8 @@ public interface Admin {
   }
 
   /**
-   * Starts a scrub that compares one node with the leader, unless a scrub is already in progress.
+   * Starts a scrub that compares one node's data on disk with the leader's, unless a scrub is
+   * already in progress.
    *
    * @param node the name or ID of the node; an empty string compares all nodes
    * @return the report of the scrub so far
@@ -276,7 +277,7 @@ public interface Admin {
   ScrubReport startScrub(String node);
 
   /**
-   * Reports the progress or the result of a scrub.
+   * Reports the progress or the result of a scrub, which compares the data on the nodes' disks.
    *
    * @return the report of the scrub in progress, or of the last one that the current leader knows
    *     of

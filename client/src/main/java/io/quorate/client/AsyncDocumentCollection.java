@@ -208,7 +208,7 @@ public interface AsyncDocumentCollection {
    *
    * @param ids at most 1,000 document IDs; use {@link #deleteAll} for more
    * @return a future that completes with the number of deleted documents, and the acknowledgment of
-   *     the last write
+   *     the call's final write request
    */
   CompletableFuture<DeleteDocumentsResult> delete(List<String> ids);
 
@@ -218,7 +218,7 @@ public interface AsyncDocumentCollection {
    *
    * @param ids any number of document IDs
    * @return a future that completes with the number of deleted documents, and the acknowledgment of
-   *     the last write
+   *     the call's final write request
    */
   CompletableFuture<DeleteDocumentsResult> deleteAll(List<String> ids);
 
@@ -228,7 +228,7 @@ public interface AsyncDocumentCollection {
    *
    * @param filter the documents to delete; use {@link Filter#all()} to delete every document
    * @return a future that completes with the number of deleted documents, and the acknowledgment of
-   *     the last write
+   *     the call's final write request
    */
   CompletableFuture<DeleteDocumentsResult> deleteWhere(Filter filter);
 

@@ -225,7 +225,7 @@ public interface AsyncKv {
    * @param start the first key of the range, inclusive; must not be empty
    * @param end the end of the range, exclusive; must not be empty
    * @return a future that completes with the number of deleted keys, and the acknowledgment of the
-   *     last chunk
+   *     last batch of deletes
    */
   CompletableFuture<DeleteRangeResult> deleteRange(Bytes start, Bytes end);
 
@@ -235,7 +235,7 @@ public interface AsyncKv {
    *
    * @param start the first key of the range, inclusive; must not be empty
    * @return a future that completes with the number of deleted keys, and the acknowledgment of the
-   *     last chunk
+   *     last batch of deletes
    */
   CompletableFuture<DeleteRangeResult> deleteFrom(Bytes start);
 
@@ -243,7 +243,7 @@ public interface AsyncKv {
    * Deletes every key in the cluster. This is the asynchronous form of {@link Kv#deleteAll()}.
    *
    * @return a future that completes with the number of deleted keys, and the acknowledgment of the
-   *     last chunk
+   *     last batch of deletes
    */
   CompletableFuture<DeleteRangeResult> deleteAll();
 
@@ -253,7 +253,7 @@ public interface AsyncKv {
    *
    * @param prefix the key prefix; must not be empty
    * @return a future that completes with the number of deleted keys, and the acknowledgment of the
-   *     last chunk
+   *     last batch of deletes
    */
   default CompletableFuture<DeleteRangeResult> deletePrefix(String prefix) {
     var start = Bytes.utf8(prefix);

@@ -17,9 +17,9 @@ import java.util.Optional;
  * @param leader the name of the leader; empty if none is known
  * @param commitIndex the index of the last committed log entry
  * @param health the cluster's availability and its current problems
- * @param successors the nodes that would become the leader next; they are listed best first,
- *     assuming that their logs stay as up to date as they are now. The list is empty if no node can
- *     become the leader automatically.
+ * @param successors the candidates to succeed the current leader, best first; the order assumes
+ *     that their logs stay as up to date as they are now. The list is empty if no node can become
+ *     the leader automatically.
  * @param writeQuorum the write quorum of async, semi-sync or sync replication; empty if the cluster
  *     uses plain consensus
  * @param replication the state of replication from the leader to the other nodes
@@ -133,12 +133,12 @@ public record ClusterStatus(
 
   /**
    * Measures the acknowledged writes that no reachable member other than the leader has on disk.
-   * These writes would be lost with the leader's disk. Immutable.
+   * These writes would be lost if the leader's disk failed. Immutable.
    *
    * @param operations an upper bound on the number of such operations
    * @param bytes the size of their log entries, in bytes
-   * @param age the time since the oldest of them was acknowledged; empty if it is older than the
-   *     leader can tell
+   * @param age the time since the oldest of them was acknowledged; empty if that write is too old
+   *     for the leader to know its age
    */
   public record Unreplicated(long operations, long bytes, Optional<Duration> age) {}
 

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Indicates that a write was committed, but that fewer members than its write concern requires had
- * confirmed it when the timeout expired. The write is not undone.
+ * Indicates that a write was committed, but that too few members confirmed it before the timeout to
+ * satisfy its write concern. The write is not undone.
  *
  * <p>A rejected write, such as one whose precondition did not hold, never fails with this
  * exception, because it has no changes to replicate.

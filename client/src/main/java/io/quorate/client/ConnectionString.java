@@ -61,7 +61,7 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
         return endpoint;
       }
     } catch (URISyntaxException e) {
-      // Reported below, with the complete input.
+      // Fall through to the exception below, which quotes the whole endpoint.
     }
     throw new IllegalArgumentException(
         "endpoint must be HOST:PORT, where HOST consists of letters, digits, '-' and '.', or is an IPv6 address in brackets; found \"%s\""

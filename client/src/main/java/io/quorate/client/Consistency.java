@@ -17,8 +17,8 @@ public sealed interface Consistency {
   Consistency LINEARIZABLE = new Plain("linearizable");
 
   /**
-   * Behaves like {@link #LINEARIZABLE}, except that a read may be stale for up to one election
-   * timeout around a leader change or a process pause.
+   * Behaves like {@link #LINEARIZABLE}, except that a read relies on a leader lease, and so may be
+   * stale for up to one election timeout around a leader change or a process pause.
    */
   Consistency LEASE = new Plain("lease");
 

@@ -84,7 +84,8 @@ public final class Document {
   }
 
   /**
-   * Creates a document as a read returns it. Intended for the client library and for fakes.
+   * Creates a document with the version and log indexes that a read would return. Intended for the
+   * client library and for test doubles.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
    * @param vector a vector of the collection's dimension, or an empty array for none; the array is
@@ -109,8 +110,9 @@ public final class Document {
   }
 
   /**
-   * {@return a copy that is marked as read without its vector} Intended for the client library and
-   * for fakes.
+   * {@return a copy that is marked as having been read without its vector} The client refuses to
+   * write such a copy, because that would erase the stored vector. Intended for the client library
+   * and for test doubles.
    */
   public Document withVectorOmitted() {
     return new Document(
@@ -118,8 +120,9 @@ public final class Document {
   }
 
   /**
-   * {@return a copy that is marked as read without its metadata} Intended for the client library
-   * and for fakes.
+   * {@return a copy that is marked as having been read without its metadata} The client refuses to
+   * write such a copy, because that would erase the stored metadata. Intended for the client
+   * library and for test doubles.
    */
   public Document withMetadataOmitted() {
     return new Document(

@@ -118,7 +118,8 @@ public interface DocumentCollection {
    * @param documents at most 1,000 documents and 2 MiB
    * @return the versions of the documents, and the acknowledgment of the write
    * @throws PreconditionFailedException if any of the documents already exists; nothing was written
-   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws IllegalArgumentException if a document comes from a query or search that omitted its
+   *     vector or metadata, which this write would erase
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -130,7 +131,8 @@ public interface DocumentCollection {
    * @param document the document to write
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if a document with this ID already exists
-   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws IllegalArgumentException if a document comes from a query or search that omitted its
+   *     vector or metadata, which this write would erase
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -160,21 +162,23 @@ public interface DocumentCollection {
    *
    * @param documents at most 1,000 documents and 2 MiB
    * @return the versions of the documents, and the acknowledgment of the write
-   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws IllegalArgumentException if a document comes from a query or search that omitted its
+   *     vector or metadata, which this write would erase
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
   WriteDocumentsResult upsert(List<Document> documents);
 
   /**
-   * Creates or replaces any number of documents, in order. The list is split by count, by size and
-   * by the work limit of a log entry. Each request is atomic and has its own timeout.
+   * Creates or replaces any number of documents, in order. The list is split into as many requests
+   * as the server's limits on document count, size and work per log entry require. Each request is
+   * atomic and has its own timeout.
    *
    * @param documents the documents to write
    * @return the versions of all documents, and the last request's acknowledgment
    * @throws TooLargeException if a single document exceeds a limit
    * @throws OutcomeUnknownException if a request fails after others succeeded; the message says how
-   *     many documents were written, and the call may be repeated
+   *     many documents were written, and the call is safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -185,7 +189,8 @@ public interface DocumentCollection {
    *
    * @param document the document to write
    * @return the document's new version, and the acknowledgment of the write
-   * @throws IllegalArgumentException if a document was read without its vector or metadata
+   * @throws IllegalArgumentException if a document comes from a query or search that omitted its
+   *     vector or metadata, which this write would erase
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -215,8 +220,8 @@ public interface DocumentCollection {
    * @param version the expected version, at least 1
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if the document is absent or has another version
-   * @throws IllegalArgumentException if the version is less than 1, or the document was read
-   *     without its vector or metadata
+   * @throws IllegalArgumentException if the version is less than 1, or the document comes from a
+   *     query or search that omitted its vector or metadata, which this write would erase
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -225,8 +230,9 @@ public interface DocumentCollection {
   /**
    * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
    *
-   * <p>Reads the document and writes it back with a version check. If another write comes in
-   * between, both steps are retried until the timeout expires, so no concurrent change is lost.
+   * <p>Reads the document and writes it back with a version check. If another write changes the
+   * document in between, both steps are retried until the timeout expires, so no concurrent change
+   * is lost.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
    * @param set the fields to add or overwrite; a null value is stored as null
@@ -268,9 +274,9 @@ public interface DocumentCollection {
   /**
    * Reads documents with their vectors, in the order of the IDs. Absent documents are left out.
    *
-   * <p>Up to 1,000 documents, 3 MiB and 300,000 metadata values are read from one snapshot. More
-   * are read in several requests, which may see different snapshots. The timeout applies to each
-   * request, and the response header is that of the last one.
+   * <p>Up to 1,000 documents, 3 MiB and 300,000 metadata values are read from one snapshot. Larger
+   * results are read in several requests, which may see different snapshots. The timeout applies to
+   * each request, and the response header is that of the last one.
    *
    * @param ids any number of document IDs
    * @return the documents that exist
@@ -281,13 +287,14 @@ public interface DocumentCollection {
   /**
    * Deletes documents by ID. Absent documents are not counted, and an empty list changes nothing.
    *
-   * <p>The delete is atomic if it fits the work limit of one log entry. Otherwise it continues in
-   * chunks, each with its own timeout. Use a {@link Transaction} to require atomicity.
+   * <p>The delete is atomic if it stays within the server's limit on the work that one log entry
+   * may cause. Otherwise it continues in chunks, each with its own timeout. Use a {@link
+   * Transaction} to require atomicity.
    *
    * @param ids at most 1,000 document IDs; use {@link #deleteAll} for more
    * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -299,8 +306,8 @@ public interface DocumentCollection {
    *
    * @param ids any number of document IDs
    * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if a request fails after others succeeded; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a request fails after others succeeded; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -311,8 +318,8 @@ public interface DocumentCollection {
    *
    * @param ids at most 1,000 document IDs
    * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -329,8 +336,8 @@ public interface DocumentCollection {
    * @throws IllegalArgumentException if empty input makes the filter match every document, as in
    *     {@code Filter.of(Map.of())} or {@code Filter.notIn("id", List.of())}, or if it contains an
    *     empty {@link Filter#hasAll}; nothing was deleted
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */

@@ -15,15 +15,17 @@ import java.util.OptionalLong;
  * @param from the name of the previous leader; empty if there was none
  * @param to the name of the new leader
  * @param trigger the event that started the election, such as {@code "timeout"}, {@code "transfer"}
- *     or {@code "promotion"}; the set of triggers is open, because the caller of a leadership
- *     transfer can name its own
+ *     or {@code "promotion"}; other values are possible, because the caller of a leadership
+ *     transfer can supply a custom trigger
  * @param cause a human-readable description of the cause
- * @param kind the measured cause; empty if an older version recorded the change
- * @param reported whether the previous leader has reported its own measurements
+ * @param kind the category of the cause, derived from measurements; empty if an older Quorate
+ *     version recorded the change
+ * @param reported whether the previous leader has reported what it observed during the change, such
+ *     as the number of writes with an unknown outcome
  * @param votes the number of voters known to have voted for the new leader, including itself; empty
  *     if unknown
  * @param timing the duration of each phase
- * @param inFlight the log entries that were in flight
+ * @param inFlight the counts of log entries that were in flight during the change
  */
 public record Election(
     Instant time,
@@ -37,7 +39,7 @@ public record Election(
     OptionalInt votes,
     Timing timing,
     InFlight inFlight) {
-  /** The measured cause of a leader change. */
+  /** The cause of a leader change, as diagnosed from the nodes' measurements. */
   public enum Kind {
     /** The previous leader's process exited. */
     PROCESS_GONE,
@@ -81,10 +83,11 @@ public record Election(
       Optional<Duration> detected, Optional<Duration> elected, Optional<Duration> unavailable) {}
 
   /**
-   * Counts the log entries that were in flight during a leader change. Immutable.
+   * Counts the counts of log entries that were in flight during the change during a leader change.
+   * Immutable.
    *
-   * @param inherited the number of entries that the new leader did not know to be committed when it
-   *     was elected, and then committed; empty if they were not counted
+   * @param inherited the number of entries that the new leader inherited without knowing them to be
+   *     committed, and committed after its election; empty if they were not counted
    * @param unknownOutcome the number of entries for which the previous leader reported an unknown
    *     outcome to its callers; empty until it has reported them
    */

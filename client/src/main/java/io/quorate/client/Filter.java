@@ -37,8 +37,9 @@ public final class Filter {
   }
 
   /**
-   * {@return the filter that matches every document} It is the only such filter that {@link
-   * DocumentCollection#deleteWhere} accepts, and is not equal to {@code Filter.of(Map.of())}.
+   * {@return the filter that matches every document} {@link DocumentCollection#deleteWhere} accepts
+   * this filter, but rejects one that matches everything only because its input was empty, such as
+   * {@code Filter.of(Map.of())}. The two filters are therefore not equal.
    */
   public static Filter all() {
     return ALL;
@@ -193,7 +194,7 @@ public final class Filter {
    * @return the filter
    */
   public Filter and(Filter other) {
-    // The result is the explicit all() only if both operands are.
+    // Preserve Filter.all(), which deleteWhere accepts, only if both operands are Filter.all().
     if (other.explicitAll) {
       return this;
     }

@@ -9,8 +9,8 @@ import java.nio.file.Path;
  * @param file the history file, which must not exist; it is created when the client is built
  * @param sampleRatio the fraction of keys to record, 0 to 1. A key is recorded either completely or
  *     not at all, and every client selects the same keys.
- * @param hashValues whether to record values as 128 bits of their SHA-256 hash; the hash is enough
- *     for checking
+ * @param hashValues whether to record a SHA-256 hash, truncated to 128 bits, in place of each
+ *     value; the hash is enough for checking
  * @param capacity the maximum number of lines queued for writing, at least 1; if the queue is full,
  *     the client drops operations instead of waiting, and notes this in the file
  */
@@ -20,7 +20,8 @@ public record HistoryRecording(Path file, double sampleRatio, boolean hashValues
    *
    * @param file the history file, which must not exist
    * @param sampleRatio the fraction of keys to record, 0 to 1
-   * @param hashValues whether to record values as 128 bits of their SHA-256 hash
+   * @param hashValues whether to record a SHA-256 hash, truncated to 128 bits, in place of each
+   *     value
    * @param capacity the maximum number of lines queued for writing, at least 1
    * @throws IllegalArgumentException if the sample ratio or the capacity is out of range
    */

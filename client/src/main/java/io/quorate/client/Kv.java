@@ -329,8 +329,8 @@ public interface Kv {
    * @return the number of deleted keys, and the acknowledgment of the last chunk
    * @throws IllegalArgumentException if either bound is empty, which is most likely a mistake; use
    *     {@link #deleteFrom} or {@link #deleteAll} for an unbounded range
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -343,8 +343,8 @@ public interface Kv {
    * @param start the first key of the range, inclusive; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the last chunk
    * @throws IllegalArgumentException if the start key is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -355,8 +355,8 @@ public interface Kv {
    * #deleteRange(Bytes, Bytes)}.
    *
    * @return the number of deleted keys, and the acknowledgment of the last chunk
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -370,8 +370,8 @@ public interface Kv {
    * @param end the end of the range, exclusive; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the last chunk
    * @throws IllegalArgumentException if either bound is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -386,8 +386,8 @@ public interface Kv {
    * @param prefix the key prefix; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the last chunk
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -403,8 +403,8 @@ public interface Kv {
    * @param prefix the key prefix; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the last chunk
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -464,8 +464,8 @@ public interface Kv {
    *
    * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
    * @return the acknowledgment of the last transaction, or an empty optional if the map is empty
-   * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call may be
-   *     repeated
+   * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call is safe
+   *     to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */

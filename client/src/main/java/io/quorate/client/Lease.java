@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * Describes a lease. Keys that are attached to a lease are deleted when it expires. Expiry is based
- * on cluster time, so a lease never expires early. Immutable.
+ * on the cluster's replicated clock, so a lease never expires early. Immutable.
  *
  * @param id the lease ID
  * @param ttl the time to live, which each renewal restores

@@ -17,8 +17,8 @@ public interface LeaseKeepAlive extends AutoCloseable {
   Lease lease();
 
   /**
-   * Returns a future that completes when the renewals stop. Until then, failed renewals are
-   * retried.
+   * Returns a future that completes when the renewals stop. A single failed renewal does not
+   * complete the future, because it is retried.
    *
    * <p>The future completes exceptionally if the lease no longer exists, or if no renewal succeeded
    * in time. In the latter case, it completes before the cluster expires the lease. It completes

@@ -66,8 +66,8 @@ public interface Leases {
   Lease keepAlive(long id);
 
   /**
-   * Revokes a lease and deletes the keys that are attached to it. If the keys do not fit in one log
-   * entry, which deletes at most 1,000, the server deletes the rest in the background.
+   * Revokes a lease and deletes the keys that are attached to it. One log entry deletes at most
+   * 1,000 keys; the server deletes any remaining keys in the background.
    *
    * @param id the lease ID
    * @return the number of keys deleted so far

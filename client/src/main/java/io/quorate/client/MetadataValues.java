@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * IllegalArgumentException}.
  */
 final class MetadataValues {
-  /** Stops the recursion in a map or list that contains itself. */
+  /**
+   * The maximum nesting depth, which prevents infinite recursion on a map or list that contains
+   * itself.
+   */
   private static final int MAX_DEPTH = 32;
 
   /** Formats instants with a fixed width, so that the strings sort in time order. */
@@ -89,8 +92,8 @@ final class MetadataValues {
   }
 
   /**
-   * Returns whether the value is stored as a list. Byte arrays, char arrays and iterables that are
-   * not collections, such as paths and JSON nodes, are not.
+   * Returns whether the value is stored as a list. Returns false for byte arrays, char arrays, and
+   * iterables that are not collections, such as paths and JSON nodes.
    */
   static boolean isList(Object value) {
     return value instanceof java.util.Collection<?>

@@ -13,7 +13,8 @@ import java.util.OptionalLong;
  * available: its role is {@link Role#NONE}, and the counters that it reports itself are 0.
  * Immutable.
  *
- * @param name the name of the node; a replacement has the name of the member that it replaces
+ * @param name the name of the node; a replacement node inherits the name of the member that it
+ *     replaces
  * @param id the UUID of the node's data directory
  * @param addresses the addresses on which the node listens
  * @param region the node's region; empty if none is configured
@@ -85,15 +86,18 @@ public record NodeStatus(
     REPLAYING,
     /** The node cannot append to its log, and does not count toward any quorum. */
     RECOVERING,
-    /** The node is a restarted primary that is verifying that no replica was promoted. */
+    /**
+     * The node is a restarted primary that is still checking that no replica was promoted while it
+     * was down.
+     */
     UNCONFIRMED,
     /** The node operates normally. */
     RUNNING,
     /** The node responds to status requests, but the leader cannot reach it. */
     CUT_OFF,
-    /** The node is receiving a checkpoint. */
+    /** The node is receiving a checkpoint, which is a full copy of another node's data. */
     SYNCING,
-    /** The node lags by more than the configured threshold. */
+    /** The node's replication lag exceeds the configured threshold. */
     LAGGING,
     /** The node has been drained and does not become the leader. */
     DRAINING,
@@ -158,7 +162,8 @@ public record NodeStatus(
    * @param bytes the size of the database files, without the log and search indexes; empty on a
    *     witness and while the database is closed
    * @param digest the digest of the data; empty on a witness and while the database is closed
-   * @param clusterTime the cluster time of the last applied entry; empty if there is none
+   * @param clusterTime the replicated clock time (cluster time) of the last applied entry; empty if
+   *     there is none
    */
   public record Storage(
       long durableIndex,

@@ -1,7 +1,8 @@
 package io.quorate.client;
 
 /**
- * Identifies one write permanently. The string form is {@code session-sequence}. Immutable.
+ * Uniquely identifies one write, across all of its retries. The string form is {@code
+ * session-sequence}. Immutable.
  *
  * @param sessionId the ID of the client session that issued the write
  * @param sequence the sequence number of the write within its session
@@ -24,7 +25,7 @@ public record OperationId(long sessionId, long sequence) {
             Long.parseUnsignedLong(text, dash + 1, text.length(), 10));
       }
     } catch (NumberFormatException e) {
-      // Reported below, with the complete input.
+      // Fall through to the exception below, which quotes the whole operation ID.
     }
     throw new IllegalArgumentException(
         "operation ID must be SESSION-SEQUENCE, such as 4711-12; found \"" + text + "\"");

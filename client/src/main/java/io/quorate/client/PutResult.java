@@ -36,7 +36,8 @@ public record PutResult(
   /**
    * {@return the key's new version}
    *
-   * @throws IllegalStateException if the put is tentative
+   * @throws IllegalStateException if the put is tentative (acknowledged before commit), so the
+   *     value is not known yet
    */
   @Override
   public long version() {
@@ -46,7 +47,8 @@ public record PutResult(
   /**
    * {@return the index of the log entry that created the key}
    *
-   * @throws IllegalStateException if the put is tentative
+   * @throws IllegalStateException if the put is tentative (acknowledged before commit), so the
+   *     value is not known yet
    */
   @Override
   public long createIndex() {
@@ -54,8 +56,9 @@ public record PutResult(
   }
 
   /**
-   * Throws if the put is tentative. Returning 0 would be unsafe, because a precondition interprets
-   * 0 as "absent" or "unconditional".
+   * Returns the value, or throws if the put was acknowledged before commit and the value is not
+   * known yet. Returning 0 would be unsafe, because a precondition interprets 0 as "absent" or
+   * "unconditional".
    */
   private long requireCommitted(long value, String name) {
     if (tentative) {

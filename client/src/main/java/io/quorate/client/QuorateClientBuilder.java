@@ -267,9 +267,9 @@ public final class QuorateClientBuilder {
    * Clients on the same machine may each record to their own file, and these files are checked
    * together.
    *
-   * <p>Calls never wait for the file. If the writer cannot keep up, the client stops recording the
-   * affected keys and marks them in the file. {@link QuorateClient#close} writes the remaining
-   * lines.
+   * <p>Calls never block on file I/O. If writing the file cannot keep up with the calls, the client
+   * stops recording the affected keys and marks them in the file. {@link QuorateClient#close}
+   * writes the remaining lines.
    *
    * @param options the history file and the recording options
    * @return this builder
@@ -279,7 +279,7 @@ public final class QuorateClientBuilder {
     return this;
   }
 
-  /** {@return a snapshot of the settings made so far} */
+  /** {@return a snapshot of this builder's current settings} */
   public ClientSettings settings() {
     return new ClientSettings(
         endpoints,

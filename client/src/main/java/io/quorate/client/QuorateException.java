@@ -65,7 +65,7 @@ public abstract sealed class QuorateException extends RuntimeException
 
   /**
    * {@return whether the same call may succeed later} If the outcome is {@link Outcome#UNKNOWN},
-   * repeating a write may apply it twice, so call {@link QuorateClient#resolve} first.
+   * retrying a write may apply it twice, so call {@link QuorateClient#resolve} first.
    */
   public boolean retryable() {
     return details.retryable();

@@ -1,29 +1,40 @@
 package io.quorate.client;
 
 /**
- * States whether {@link Replication#replay(Rollback)} writes a {@link RolledBackRecord}, and if
- * not, why.
+ * States whether {@link Replication#replay(Rollback)} restores a rolled-back key or document, or
+ * why it skips that record.
  */
 public enum ReplayStatus {
-  /** Replay writes the record. */
+  /** The record can be restored safely, so a replay writes it. */
   READY,
   /** The cluster already has the rolled-back value, so there is nothing to write. */
   NOT_NEEDED,
   /**
-   * The cluster has since decided the outcome of the operation that wrote the record: a retry was
-   * applied or rejected, or {@link QuorateClient#resolve} reported it as not applied.
+   * The record is skipped because the operation that wrote it got a final outcome after the
+   * rollback: a retry was applied or rejected, or {@link QuorateClient#resolve} reported it as not
+   * applied.
    */
   SETTLED,
-  /** The key or document has since been written or deleted, or its collection was dropped. */
+  /**
+   * The record is skipped because the key or document was written or deleted after the rollback, or
+   * its collection was dropped.
+   */
   WRITTEN_SINCE,
-  /** The operation was never committed, and a lossless promotion discarded it. */
+  /**
+   * The record is skipped because its write was never committed. A promotion that lost no
+   * acknowledged writes discarded it.
+   */
   UNCOMMITTED,
-  /** The key was attached to a lease, whose holder may be gone. */
+  /**
+   * The record is skipped because the key was attached to a lease, and the lease holder may no
+   * longer be running.
+   */
   LEASED,
   /** The collection of the document does not exist. */
   NO_COLLECTION,
   /**
-   * A newer delete or a settled operation cannot be ruled out, for example because the change log
+   * The record is skipped because replaying it might be unsafe: it may have been deleted since, or
+   * its operation may have been retried or resolved. This happens, for example, when the change log
    * no longer reaches back to the rollback.
    */
   UNVERIFIED,

@@ -103,7 +103,7 @@ public interface Replication {
    * Promotes the most up-to-date replica to primary. See {@link #promote(String, DataLoss)} for
    * details.
    *
-   * @param dataLoss whether to proceed although acknowledged writes will or may be lost
+   * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
    * @return the new epoch and its primary
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted; nothing
    *     has changed
@@ -134,7 +134,7 @@ public interface Replication {
    * returns. Clients switch to the new primary automatically.
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
-   * @param dataLoss whether to proceed although acknowledged writes will or may be lost
+   * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
    * @return the new epoch and its primary
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted, or the
    *     replica is unreachable; nothing has changed
@@ -183,7 +183,8 @@ public interface Replication {
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
    * @param syncQuorum the number of replicas that must store each write in sync mode, 1 to 30; 0
    *     keeps the current quorum if the mode is already sync, and otherwise means 1
-   * @param dataLoss whether to proceed although unreachable replicas may have been promoted
+   * @param dataLoss whether to proceed even though an unreachable replica may have been promoted in
+   *     the meantime
    * @return the new epoch and its primary
    * @throws InvalidArgumentException if the mode or the quorum is invalid
    * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
@@ -201,8 +202,9 @@ public interface Replication {
   List<Rollback> rollbacks();
 
   /**
-   * Passes each key and document of a rollback to a consumer. A record is skipped if the rollback
-   * of another reachable node contains a later write to it from the same epoch.
+   * Passes each key and document in a set of rolled-back writes to a consumer. A record is skipped
+   * if another reachable node has saved a later rolled-back write to that record from the same
+   * epoch.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @param consumer the consumer of the records
@@ -211,11 +213,11 @@ public interface Replication {
   void forEachRolledBack(Rollback rollback, Consumer<RolledBackRecord> consumer);
 
   /**
-   * Writes the last rolled-back value of each key and document whose status is {@link
-   * ReplayStatus#READY}, and marks the rollback as replayed.
+   * Reapplies rolled-back writes: restores the last rolled-back value of each key and document
+   * whose status is {@link ReplayStatus#READY}, and marks the rollback as replayed.
    *
    * <p>Each record is a separate conditional write. A record that the cluster rejects does not stop
-   * the others. The call is safe to repeat.
+   * the others. The call is safe to retry.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @return the records that differ from the current state and were not written, each with the

@@ -12,7 +12,7 @@ import java.time.Instant;
  * @param address the {@code host:port} of that node
  * @param epoch the epoch in which the writes were made
  * @param continuedIn the epoch in which the cluster continued without the writes
- * @param index the last log index that both histories have in common
+ * @param index the last log index at which the node's old log and the cluster's log agree
  * @param written the time at which the node saved the rollback
  * @param operations the number of rolled-back client operations
  * @param keys the number of keys that the operations changed

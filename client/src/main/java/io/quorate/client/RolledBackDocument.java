@@ -3,7 +3,8 @@ package io.quorate.client;
 import java.util.Optional;
 
 /**
- * Compares a document of a {@link Rollback} with its current state. Immutable.
+ * Holds the rolled-back state of a document in a {@link Rollback}, together with its current state.
+ * Immutable.
  *
  * @param collection the name of the collection
  * @param id the document ID
@@ -12,8 +13,8 @@ import java.util.Optional;
  * @param current the document as the cluster has it now; empty if it does not exist
  * @param hasCollection whether the collection exists, which is required for a replay
  * @param status whether a replay writes the document, and if not, why
- * @param error the reason why the write was rejected; empty unless the status is {@link
- *     ReplayStatus#FAILED}
+ * @param error the reason why the cluster rejected the replayed write; empty unless the status is
+ *     {@link ReplayStatus#FAILED}
  */
 public record RolledBackDocument(
     String collection,

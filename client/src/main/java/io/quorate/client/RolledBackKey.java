@@ -4,15 +4,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Compares a key of a {@link Rollback} with its current state. Immutable.
+ * Holds the rolled-back value of a key in a {@link Rollback}, together with its current value.
+ * Immutable.
  *
  * @param key the key
  * @param rolledBack the last rolled-back value; empty if the rolled-back write was a delete
  * @param current the key's current value in the cluster; empty if the key does not exist
  * @param leaseId the ID of the lease that the key was attached to, if any
  * @param status whether a replay writes the key, and if not, why
- * @param error the reason why the write was rejected; empty unless the status is {@link
- *     ReplayStatus#FAILED}
+ * @param error the reason why the cluster rejected the replayed write; empty unless the status is
+ *     {@link ReplayStatus#FAILED}
  */
 public record RolledBackKey(
     Bytes key,

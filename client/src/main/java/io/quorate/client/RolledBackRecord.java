@@ -1,13 +1,16 @@
 package io.quorate.client;
 
-/** Compares a key or document of a {@link Rollback} with its current state. Immutable. */
+/**
+ * Holds the rolled-back state of a key or document in a {@link Rollback}, together with its current
+ * state. Immutable.
+ */
 public sealed interface RolledBackRecord permits RolledBackKey, RolledBackDocument {
   /** {@return whether a replay writes this record, and if not, why} */
   ReplayStatus status();
 
   /**
-   * {@return the reason why the write was rejected} The string is empty unless the status is {@link
-   * ReplayStatus#FAILED}.
+   * {@return the reason why the cluster rejected the replayed write} The string is empty unless the
+   * status is {@link ReplayStatus#FAILED}.
    */
   String error();
 

@@ -29,7 +29,7 @@ public record Topology(long term, Optional<String> leader, List<Node> nodes) {
    * @param address the gRPC address, {@code host:port}
    * @param voter whether the node votes in elections
    * @param serving whether clients should read from the node; false if it lags too far behind or is
-   *     a standby
+   *     a standby (its read weight is 0)
    * @param id the UUID of the node's data directory
    * @param region the node's region; empty if the node has not reported one
    * @param readWeight the node's share of reads, relative to the other nodes

@@ -9,7 +9,8 @@ import java.util.Optional;
  * Immutable.
  *
  * @param operations the number of client operations on keys and documents
- * @param targets the first 100 distinct targets that the writes may change
+ * @param targets the first 100 distinct keys, ranges, documents or collections that the writes may
+ *     change
  * @param truncated whether there are more targets than those listed
  */
 public record UncommittedWrites(long operations, List<Target> targets, boolean truncated) {
@@ -28,7 +29,8 @@ public record UncommittedWrites(long operations, List<Target> targets, boolean t
    * Creates a description, copying the list of targets.
    *
    * @param operations the number of client operations on keys and documents
-   * @param targets the first 100 distinct targets that the writes may change
+   * @param targets the first 100 distinct keys, ranges, documents or collections that the writes
+   *     may change
    * @param truncated whether there are more targets than those listed
    */
   public UncommittedWrites {

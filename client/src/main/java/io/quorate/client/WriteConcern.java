@@ -33,8 +33,8 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
     /** Waits until a given number of members, including the leader, have fsynced the write. */
     MEMBERS,
     /**
-     * Requires only that the leader has fsynced the write, so the write may be rolled back. The
-     * cluster may wait for more members than requested.
+     * Requires only that the leader has fsynced the write, so the write may be rolled back. This is
+     * a minimum: the cluster may still wait for more members.
      */
     LOCAL,
     /**

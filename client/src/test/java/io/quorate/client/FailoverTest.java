@@ -122,8 +122,8 @@ class FailoverTest {
   }
 
   /**
-   * Calls that wait out their backoff would arrive one by one, whereas calls that are woken
-   * together arrive in one frame.
+   * Verifies that a topology update retries all waiting calls together, by checking that they
+   * arrive in one frame. Calls that waited out their backoff would arrive one by one.
    */
   @Test
   void topologyUpdateWakesAllWaitingCallsTogether() {

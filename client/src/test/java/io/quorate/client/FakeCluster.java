@@ -452,7 +452,7 @@ final class FakeCluster implements AutoCloseable {
         : GetResult.newBuilder().setFound(true).setKv(kv).build();
   }
 
-  /** Returns a page of at most two pairs. The page token is the next key. */
+  /** Returns a scan page of at most two key-value pairs. The page token is the next key. */
   private ScanPage page(FakeNode node, ScanRequest scan) {
     var from = scan.getPage().isEmpty() ? scan.getStart() : scan.getPage();
     var page = ScanPage.newBuilder().setHeader(header(node));

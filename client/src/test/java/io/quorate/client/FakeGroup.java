@@ -23,7 +23,8 @@ final class FakeGroup implements ServerInterceptor {
       Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   /**
-   * The group ID. An empty ID simulates nodes older than 0.2.0, which neither send nor check it.
+   * The replication group ID that identifies the cluster. An empty ID simulates nodes older than
+   * Quorate 0.2.0, which neither send nor check the ID.
    */
   volatile String id = "first group";
 

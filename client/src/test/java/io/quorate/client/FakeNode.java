@@ -191,7 +191,8 @@ final class FakeNode {
       if (node.getName().equals(name)) {
         node.setRegion(region).setReadWeight(readWeight).setServing(readWeight > 0);
       } else if (!isLeader) {
-        node.setServing(true); // a follower's stale view
+        // Simulate a follower that does not know which other nodes are lagging.
+        node.setServing(true);
       }
     }
     return ServerFrame.newBuilder().setTopology(topology).build();

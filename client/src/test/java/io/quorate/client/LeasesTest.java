@@ -50,8 +50,8 @@ class LeasesTest {
   }
 
   /**
-   * With a stronger write concern, one unavailable member would cause the loss of a lease that is
-   * being renewed on time.
+   * Verifies that lease renewals wait only for a majority. With a stronger write concern, one
+   * unavailable member would cause the loss of a lease that is being renewed on time.
    */
   @Test
   void renewalsWaitOnlyForAMajority() {

@@ -97,7 +97,8 @@ class PutAndGetTest {
     assertEquals(5_000, cluster.applied().size());
     assertEquals(
         5_000, cluster.applied().stream().map(write -> write.getSequence()).distinct().count());
-    // All earlier writes have completed, so the next write acknowledges all of them.
+    // All earlier writes have completed, so the next request tells the server that the client has
+    // received all of their results.
     var unused = kv.put("last", "1");
     assertEquals(5_000, cluster.applied().get(5_000).getAcknowledged());
   }

@@ -312,7 +312,10 @@ class WriteOutcomeTest {
     }
   }
 
-  /** An application callback blocks the client's event loop. */
+  /**
+   * Verifies that calls still report their outcomes while an application callback blocks the
+   * client's event loop.
+   */
   @Test
   void reportsOutcomesWhenTheEventLoopIsBlocked() {
     var stalled = new AtomicBoolean();

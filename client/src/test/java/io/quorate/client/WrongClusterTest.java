@@ -39,7 +39,9 @@ class WrongClusterTest {
     cluster.recreate("second group");
     try (var other = cluster.client().build()) {
       for (var i = 0; i < 9; i++) {
-        var unused = other.kv().put("k" + i, "v"); // reuses the first client's session ID
+        // The new cluster gives this client the same session ID that the first client had in the
+        // old cluster.
+        var unused = other.kv().put("k" + i, "v");
       }
       var startNanos = System.nanoTime();
       var failed =
@@ -93,7 +95,8 @@ class WrongClusterTest {
   void usesOneClusterWhenEndpointsSpanTwo() {
     try (var second = new FakeCluster(1)) {
       second.group.id = "second group";
-      second.node(1).freeze(); // so that the first cluster responds first
+      // Freeze the second cluster's node so that the client binds to the first cluster.
+      second.node(1).freeze();
       var both = new ArrayList<>(cluster.endpoints());
       both.addAll(second.endpoints());
       try (var mixed =

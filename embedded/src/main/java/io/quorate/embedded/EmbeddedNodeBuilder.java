@@ -38,8 +38,8 @@ public final class EmbeddedNodeBuilder {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /**
-   * Defaults that keep the node small, tolerate a busy machine, and disable features that only help
-   * on a dedicated host.
+   * The default settings of an embedded node. They keep its footprint small, tolerate a busy
+   * machine, and disable features that only help on a dedicated host.
    */
   private static final Map<String, String> DEFAULTS =
       Map.ofEntries(
@@ -159,9 +159,10 @@ public final class EmbeddedNodeBuilder {
    * Starts the node and blocks until it serves clients, which requires a leader. A single-node
    * cluster elects itself; any other node waits for the members that it needs.
    *
-   * <p>A restarted primary is the exception. It cannot serve until a replica has confirmed its
-   * epoch, so this method returns once the primary is waiting for that confirmation, and the caller
-   * can start the replicas. Calls through its client are retried until they time out.
+   * <p>A restarted primary is the exception. It cannot serve until a replica has confirmed that it
+   * is still the primary, so this method returns once the primary is waiting for that confirmation,
+   * and the caller can start the replicas. Calls through its client are retried until they time
+   * out.
    *
    * @return the running node, which the caller must close
    * @throws RuntimeException if the node cannot start or has halted; the message says why, and what
@@ -231,7 +232,9 @@ public final class EmbeddedNodeBuilder {
     effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
     if (!effective.containsKey("listen.base_port")) {
       effective.putAll(FreePorts.of(effective.getOrDefault(HOST, "127.0.0.1")));
-      putDefault(effective, "membership.bootstrap_delay", "0s"); // no peer knows these ports yet
+      // No existing cluster can know these newly chosen ports, so bootstrap without waiting to be
+      // contacted.
+      putDefault(effective, "membership.bootstrap_delay", "0s");
     }
     if (joinAddress != null) {
       effective.put(MEMBERS, fetchNodeName(joinAddress) + "=" + joinAddress);

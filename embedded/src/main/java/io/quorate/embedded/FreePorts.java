@@ -18,7 +18,8 @@ final class FreePorts {
   /** Returns three distinct free ports on the host, keyed by setting name. */
   static Map<String, String> of(String host) throws IOException {
     Map<String, String> ports = new TreeMap<>();
-    try (Resources sockets = new Resources()) { // held open so the ports are distinct
+    // Keep all sockets open until the end, so that the same port is not chosen twice.
+    try (Resources sockets = new Resources()) {
       for (String key : KEYS) {
         ServerSocket socket = sockets.add(new ServerSocket());
         socket.bind(new InetSocketAddress(host, 0));

@@ -39,7 +39,7 @@ class BackupScheduleTest {
           notified.countDown();
         });
     monitor.start();
-    // The first backup is manual and leaves this file behind.
+    // Simulate the lock file that a first, manual backup leaves in the repository.
     Files.createFile(repository.resolve("LOCK"));
     try (var node =
         Quorate.embedded()

@@ -76,7 +76,8 @@ class DiskFormatTest {
       assertData(client);
       assertRollback(client);
 
-      // A scrub needs a second member, which copies the old files as a checkpoint.
+      // A scrub (a comparison of the members' data) needs a second member, which receives the
+      // old-format files in a checkpoint.
       try (var _ = Quorate.embedded().name("n2").join(node.address()).start()) {
         await()
             .atMost(TIMEOUT)

@@ -53,7 +53,9 @@ class DivergedHistoryTest {
 
       nodes.start("n3");
       try (var client = nodes.client("n3").build()) {
-        client.replication().promote("n3", DataLoss.ACCEPT); // no replica confirms its epoch
+        // Force the promotion, because no replica is running to confirm that n3 is still the
+        // primary.
+        client.replication().promote("n3", DataLoss.ACCEPT);
       }
       assertEquals(List.of("by/n3"), keys(nodes, "n3"));
       nodes.stop("n3");

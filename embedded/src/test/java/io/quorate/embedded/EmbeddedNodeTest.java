@@ -166,8 +166,9 @@ class EmbeddedNodeTest {
   }
 
   /**
-   * The primary cannot distinguish two replicas that are down from two replicas that have promoted
-   * one of themselves.
+   * Verifies that when both replicas are down, one can be replaced only after the other has
+   * returned or been removed. Until then, the primary cannot rule out that one of them was
+   * promoted.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -336,7 +337,8 @@ class EmbeddedNodeTest {
               .name("n2")
               .dataDir(dataDir)
               .join(first.address())
-              .set("node.role", "learner"); // a 2-voter leader cannot remove it alone
+              // With two voters, the leader would have no quorum to remove the stopped n2.
+              .set("node.role", "learner");
       second.start().close();
       first.client().admin().forceRemoveNode("n2");
       var failure = assertThrows(RuntimeException.class, second::start);

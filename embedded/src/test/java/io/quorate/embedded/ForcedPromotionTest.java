@@ -48,8 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
  * loss reported by the promotion and the contents of the rollback files are compared with the
  * acknowledgments that the writers received.
  *
- * <p>To stop replication to a replica, the test seals it, which is the state that a crashed
- * promotion coordinator leaves behind.
+ * <p>To stop replication to a replica, the test seals it, so that it stops accepting entries from
+ * the primary. A promotion whose coordinator crashes leaves replicas in the same state.
  */
 @Timeout(3600)
 @Tag("integration")
@@ -69,8 +69,8 @@ class ForcedPromotionTest {
   private String primary = "n1";
 
   /**
-   * A put or delete. No key is put twice or deleted twice, and no key is deleted in the round that
-   * puts it.
+   * A put or delete issued by the test workload. No key is put twice or deleted twice, and no key
+   * is put and deleted in the same promotion round.
    */
   private record Write(String operation, String key) {
     boolean isReflectedIn(Set<String> keys) {
@@ -84,8 +84,8 @@ class ForcedPromotionTest {
   }
 
   /**
-   * In every third round, the up-to-date replica stays running, so the promotion does not need to
-   * be forced.
+   * Stops a semi-sync primary and its up-to-date replica, and checks the report of lost writes. In
+   * every third round, that replica stays running, so the promotion does not need to be forced.
    */
   @Test
   void reportsLostWritesAfterASemiSyncPrimaryAndItsInSyncReplicaFail() throws IOException {

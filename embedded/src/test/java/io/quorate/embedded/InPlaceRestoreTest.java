@@ -134,7 +134,8 @@ class InPlaceRestoreTest {
       awaitHealthy(client);
 
       assertEquals(backup.index(), client.admin().planRestore(point(later)));
-      restore(client, later); // from the abandoned timeline
+      // Restore a backup from the timeline that the first restore abandoned.
+      restore(client, later);
       await()
           .ignoreExceptionsInstanceOf(WriteLostException.class)
           .untilAsserted(
@@ -208,7 +209,9 @@ class InPlaceRestoreTest {
       var backup = backupBeforeTheLastWrite(client);
       var checkpoints = tempDir.resolve(leader.name()).resolve("checkpoints");
       DurableFiles.deleteTree(checkpoints);
-      Files.createFile(checkpoints); // blocks state transfer from this node
+      // A file in place of the checkpoint directory prevents this node from sending its state to
+      // others.
+      Files.createFile(checkpoints);
       var restored =
           CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
       await()
@@ -258,7 +261,8 @@ class InPlaceRestoreTest {
     try (var client = clientOf(nodes.subList(0, 3))) {
       awaitVoters(client, "n1", "n2", "n3", "n4");
       var backup = backupBeforeTheLastWrite(client);
-      removed.close(); // its data directory still lists it as a member
+      // Stop n4 before it is removed, so that its data directory still lists it as a member.
+      removed.close();
       nodes.remove(removed);
       client.admin().forceRemoveNode("n4");
       start("n5", Quorate.embedded().join(nodes.getFirst().address()));
@@ -320,7 +324,9 @@ class InPlaceRestoreTest {
       nodes.remove(offline);
       stopWithTheStateOf(second, offline.name());
       client.replication().setAutoFailover(false);
-      client.replication().setAutoFailover(true); // enters an epoch after the simulated one
+      // Each toggle starts a new epoch, which moves the cluster past the epoch of the offline
+      // node's simulated restore.
+      client.replication().setAutoFailover(true);
       var restarted = start(offline.name(), Quorate.embedded().join(others.getFirst().address()));
       awaitHealthy(client);
       try (var restartedClient = clientOf(List.of(restarted))) {

@@ -40,7 +40,8 @@ class OperatorMessagesTest {
       primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
       long before = 0;
       for (int round = 0; round < 2; round++) {
-        // A replica that has just reopened its group may not reach its primary yet.
+        // Retry, because a replica that has just restarted its Raft group may not be able to reach
+        // its primary yet.
         soon()
             .ignoreException(UnavailableException.class)
             .untilAsserted(() -> admin.startResync(replica.name()));
@@ -57,7 +58,8 @@ class OperatorMessagesTest {
     var primary = Quorate.embedded().name("p").primary().start();
     try (primary;
         var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
-      // Both messages depend on the log entry that records the primary.
+      // Retry, because both error messages checked here name the primary only after a log entry
+      // has recorded it.
       soon()
           .until(
               () -> assertThrows(UnsafeOperationException.class, primary::stepDown).toString(),

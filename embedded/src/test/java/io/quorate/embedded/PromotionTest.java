@@ -199,7 +199,8 @@ class PromotionTest {
     writer.kv().put("alone", "lost");
     kill(n1);
     nodes.clear();
-    var starting = CompletableFuture.supplyAsync(() -> start("n2", builder)); // awaits promotion
+    // Start n2 in the background, because its startup blocks until a primary is promoted.
+    var starting = CompletableFuture.supplyAsync(() -> start("n2", builder));
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       var replication = client.replication().withTimeout(Duration.ofSeconds(30));
       await()
@@ -243,7 +244,8 @@ class PromotionTest {
     replica("n2", n1);
     awaitReplicas(1);
     var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
-    start("n3", third); // becomes a voter last
+    // Start n3 last, so that it is the last node to become a voter.
+    start("n3", third);
     n1.client().kv().put("key/0", "v0");
     var wrongCommand =
         assertThrows(
@@ -297,7 +299,8 @@ class PromotionTest {
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
     first.close();
     nodes.remove(first);
-    var lowered = replication.promote("n2"); // n2 configures no mode or quorum
+    // The configuration of n2 sets neither a replication mode nor a write quorum.
+    var lowered = replication.promote("n2");
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
     assertEquals(2, n2.clusterStatus().writeQuorum().orElseThrow().members());
     var n1 = start("n1", sync);
@@ -331,12 +334,14 @@ class PromotionTest {
     awaitReplicas(1);
     admit("late", n2);
     await().until(() -> n1.clusterStatus().writeQuorum().orElseThrow().members() == 2);
-    n1.client().kv().put("key/0", "v0"); // tells n2 it is in the in-sync set
+    // Replicating this write lets n2 learn that it is in the in-sync set.
+    n1.client().kv().put("key/0", "v0");
     n1.close();
     nodes.remove(n1);
     var port = freePortRange();
     var late = Quorate.embedded().replicaOf(n2.address()).listen("127.0.0.1", port);
-    var starting = // blocks until a promotion
+    // Start the node in the background, because its startup blocks until a primary is promoted.
+    var starting =
         CompletableFuture.supplyAsync(
             () -> start("late", late), Thread.ofPlatform().daemon()::start);
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
@@ -352,8 +357,8 @@ class PromotionTest {
   }
 
   /**
-   * Creates the data directory of a node that has been admitted to the cluster but not yet added to
-   * the group by a primary.
+   * Creates the data directory of a half-joined node: the cluster has accepted its join request,
+   * but no primary has added it to the Raft group yet.
    */
   private void admit(String name, EmbeddedNode member) throws IOException {
     var json = new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
@@ -405,7 +410,8 @@ class PromotionTest {
     var fourth = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
     var removed = start("n4", fourth);
     awaitReplicas(3);
-    removed.close(); // its data directory still lists it as a member
+    // Stop n4 before it is removed, so that its data directory still lists it as a member.
+    removed.close();
     nodes.remove(removed);
     n1.client().admin().forceRemoveNode("n4");
     assertTrue(n2.promoteToPrimary().done());

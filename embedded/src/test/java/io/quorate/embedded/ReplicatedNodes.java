@@ -102,7 +102,8 @@ final class ReplicatedNodes implements AutoCloseable {
               replication -> replication.members() == replication.desiredMembers());
       soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
     }
-    // A pending change of the in-sync set keeps later writes out of the log until it commits.
+    // Also wait for any pending change to the in-sync set, because later writes are not appended
+    // to the log until that change commits.
     try (var channels = new NodeChannels()) {
       var node = ClusterGrpc.newBlockingStub(channels.to(address(primary)));
       soon()

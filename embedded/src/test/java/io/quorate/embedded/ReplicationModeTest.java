@@ -149,7 +149,8 @@ class ReplicationModeTest {
         assertResponse(200, "1", get(name, "/kv/get/before"));
       }
 
-      // A replacement can join although the pending write blocks the state machine.
+      // A replacement for n3 can join even while the earlier write, which still lacks its quorum,
+      // blocks the state machine.
       DurableFiles.deleteTree(directory.resolve("n3"));
       nodes().set("replication.auto_failover", "true");
       nodes().start("n3");
@@ -192,8 +193,8 @@ class ReplicationModeTest {
   void stoppedReplicaIsReportedAsDisconnectedByEveryApi() throws Exception {
     try (var client = start("async", 2)) {
       nodes().stop("n2");
-      // A replica that was merely unresponsive would be detected only after
-      // replication.replica_timeout (60 s).
+      // The stopped replica must be detected quickly. A replica that was merely unresponsive would
+      // be detected only after replication.replica_timeout (60 s).
       soon()
           .until(
               () -> client.replication().replicas().getFirst().progress().state(),
@@ -221,7 +222,8 @@ class ReplicationModeTest {
       nodes().stop("n1");
       assertContains(client.admin().status().health().reason().orElse(""), advice);
       soon().untilAsserted(() -> assertResponse(503, advice, post("n2", "/kv/set", PUT)));
-      // A read whose last attempt runs into the deadline reports a plain timeout.
+      // Retry until the error includes the advice, because a read whose last attempt reaches the
+      // deadline reports only a timeout.
       soon().untilAsserted(() -> assertContains(get("n2", "/kv/get/k").body(), advice));
       soon().untilAsserted(() -> assertResponse(503, advice, get("n2", "/readyz")));
       assertResponse(409, advice, post("n2", "/replication/mode", "{\"mode\":\"async\"}"));

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a restarted primary does not serve until its replicas have confirmed its epoch. */
+/**
+ * Tests that a restarted primary does not serve until its replicas have confirmed that its epoch is
+ * still current.
+ */
 @Timeout(120)
 @Tag("integration")
 class RestartedPrimaryTest {
@@ -121,8 +124,9 @@ class RestartedPrimaryTest {
   }
 
   /**
-   * Repeats the call until its error names the replica and the override command. Every attempt must
-   * fail, but an attempt that reaches its deadline reports only a timeout.
+   * Retries the call until its error names the replica that the primary is waiting for, and the
+   * command that overrides the wait. Every attempt must fail, but an attempt that reaches its
+   * deadline reports only a timeout.
    */
   private static void awaitExplainedFailure(Executable call) {
     soon()

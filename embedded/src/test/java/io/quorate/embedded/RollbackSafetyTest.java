@@ -200,7 +200,8 @@ class RollbackSafetyTest {
     assertEquals(List.of(WRITTEN_SINCE), statuses(replayAll(after)));
     assertEquals(Map.of("other", "lost", "session", "open"), keys(after));
 
-    // The old format does not record which operation wrote a record.
+    // The old rollback file format does not say which operation wrote a record, so the replay
+    // cannot verify that record.
     var again = restore(after, backup);
     assertFalse(again.resolve(operation).applied());
     var skipped = again.replication().replay(rollback);

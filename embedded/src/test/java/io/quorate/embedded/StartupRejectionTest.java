@@ -41,15 +41,17 @@ class StartupRejectionTest {
       try (var client = nodes.client("n1").build()) {
         client.kv().put("key", "value");
       }
-      nodes.stop("n1"); // a running node creates and deletes files during the copy
+      // Stop the node before copying its directory, because a running node creates and deletes
+      // files.
+      nodes.stop("n1");
       copy(root.resolve("n1"), root.resolve("copy"));
       nodes.start("n1");
       var original = nodes.address("n1");
 
       var asReplica = startupError(node("copy").replicaOf(original));
       assertTrue(asReplica.contains("already running at " + original), asReplica);
-      // Now only the data directory records the original's address, so the failed start must not
-      // have overwritten it.
+      // Started as a primary, the copy can learn the original node's address only from its data
+      // directory. This checks that the failed start above did not overwrite that address.
       var asPrimary = startupError(node("copy").primary());
       assertTrue(asPrimary.contains("already running at " + original), asPrimary);
     }
@@ -74,11 +76,15 @@ class StartupRejectionTest {
           .until(
               () -> {
                 assertThrows(QuorateException.class, () -> kv.get("key"));
-                return Files.exists(marker); // a read can time out before it reaches the file
+                // Retry until the corruption is recorded, because a read can time out before it
+                // reaches the corrupt file.
+                return Files.exists(marker);
               });
     }
 
-    flipOneBit(tables); // intact again, so only the recorded halt can stop the node
+    // Flip the bit back. The files are then intact, so only the persisted corruption marker can
+    // prevent the node from starting.
+    flipOneBit(tables);
     var error = startupError(node("data"));
     assertTrue(error.contains(".sst"), error);
 

@@ -128,8 +128,8 @@ class TextSearchTest {
   }
 
   /**
-   * Each of these words can be tokenized in two ways, which must not cause a combinatorial
-   * explosion.
+   * Verifies that long queries do not cause a combinatorial explosion when each word can be
+   * tokenized in two ways, as "aB" can.
    */
   @Test
   void longAmbiguousQueriesCompleteQuickly() {
@@ -142,8 +142,8 @@ class TextSearchTest {
   }
 
   /**
-   * The list and the string have the same printed form, but a phrase does not match across list
-   * elements.
+   * Verifies that a field is reindexed when the list ["New", "York"] becomes the string "New,
+   * York". Both print the same, but a phrase query matches only the string.
    */
   @Test
   void reindexesAListThatIsReplacedByAString() {
@@ -158,7 +158,8 @@ class TextSearchTest {
   }
 
   /**
-   * Lucene still lists a field that no document has anymore until the field's segment is merged.
+   * Verifies that search works after the last document with a given field is gone. Lucene keeps
+   * listing such a field until its segment is merged.
    */
   @Test
   void searchToleratesAFieldThatNoDocumentHasAnymore() {

@@ -162,7 +162,10 @@ class VectorIndexTest {
     assertEquals(exact(vector, 3, Filter.all()), ids(documents.search(vector, 3)));
   }
 
-  /** A tight cluster of vectors far from all others may have no incoming edges in the graph. */
+  /**
+   * Verifies that every document is reachable in the vector index. A tight cluster of vectors far
+   * from all others could end up with no incoming edges in the index's graph.
+   */
   @Test
   void eachDocumentIsFoundByItsOwnVector() {
     fill(DistanceMetric.EUCLIDEAN);
@@ -250,7 +253,10 @@ class VectorIndexTest {
     assertTrue(found >= 0.95 * wanted, found + " of " + wanted);
   }
 
-  /** A graph that wrongly assumed unit-length vectors would favor the longer ones. */
+  /**
+   * Verifies that cosine search ignores vector length. An index that wrongly assumed unit-length
+   * vectors would favor longer vectors.
+   */
   @Test
   void cosineSearchIgnoresVectorLength() {
     fill(

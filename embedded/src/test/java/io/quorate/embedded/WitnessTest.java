@@ -68,7 +68,8 @@ class WitnessTest {
     var witness =
         start("w", Quorate.embedded().witnessOf(n1.address()).listen("127.0.0.1", witnessPort));
     soon().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
-    var kv = n1.client().kv().withTimeout(Duration.ofSeconds(30)); // w may be elected meanwhile
+    // Use a long timeout, because the witness may be elected leader during these writes.
+    var kv = n1.client().kv().withTimeout(Duration.ofSeconds(30));
     kv.withWriteConcern(WriteConcern.parse("all:applied")).put("both", "1");
     stop(n2);
     kv.put("alone", "lost");
@@ -88,7 +89,8 @@ class WitnessTest {
     assertTrue(rejection.toString().contains("start n1, n2"), rejection::toString);
 
     stop(witness);
-    var starting = CompletableFuture.supplyAsync(() -> start("n2", second)); // awaits recovery
+    // Start n2 in the background, because its startup blocks until the cluster is recovered.
+    var starting = CompletableFuture.supplyAsync(() -> start("n2", second));
     try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
       soon()
           .ignoreExceptions()

@@ -34,12 +34,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Recorder implements AutoCloseable {
   /**
-   * Values longer than this are always hashed, so that the queue's line limit also bounds its
-   * memory.
+   * The size above which a value is recorded as a hash. This keeps lines short, so that limiting
+   * the number of queued lines also limits memory.
    */
   private static final int MAX_VALUE_BYTES = 1 << 10;
 
-  /** The maximum number of individually dropped keys. Beyond this, the recorder drops all keys. */
+  /**
+   * The maximum number of keys that can be marked as incompletely recorded. Beyond this, the
+   * recorder marks all keys as incomplete.
+   */
   private static final int MAX_DROPPED_KEYS = 10_000;
 
   private static final String END = "";
@@ -156,8 +159,8 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Records a completion. The process ID becomes reusable, unless the outcome is unknown or the
-   * line was dropped.
+   * Records the completion of an operation. Its Jepsen process ID can then be reused, unless the
+   * outcome is unknown or the completion did not fit in the queue.
    */
   void complete(
       long process,

@@ -16,16 +16,15 @@ public record Version(long generation, long number) implements Comparable<Versio
   }
 
   /**
-   * Returns the version that a write of this version replaced. Its number is 0 if the key was
-   * absent.
+   * Returns the version that precedes this one. Its number is 0 if this version created the key.
    */
   public Version previous() {
     return new Version(generation, number - 1);
   }
 
   /**
-   * Returns whether a key with this version satisfies {@code expected}, in which a component of 0
-   * matches any value. An absent key, whose number is 0, never does.
+   * Returns whether this version matches {@code expected}, in which a component of 0 is a wildcard.
+   * The version of an absent key (number 0) never matches.
    */
   public boolean satisfies(Version expected) {
     return number > 0

@@ -10,9 +10,9 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Computes the cluster's health and replication summary from the status of its members. The HTTP
- * API, the Java client and the command line display these figures without recomputing them, unless
- * an older server omits them.
+ * Computes the cluster's health and replication summary from the status of its members. The server
+ * computes these figures, and the HTTP API, the Java client and the command line display them. A
+ * client computes them itself only if an older server omits them.
  */
 public final class DerivedStatus {
   private DerivedStatus() {}

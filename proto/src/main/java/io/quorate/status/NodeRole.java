@@ -11,12 +11,12 @@ public enum NodeRole {
   LEARNER,
   WITNESS,
   NONE,
-  /** The field is empty, or was set by a newer version. */
+  /** The node reported no role, or a role that only a newer release knows. */
   UNKNOWN;
 
   private final String label = name().toLowerCase(Locale.ROOT);
 
-  /** Returns the value of the status message's {@code role} field. */
+  /** Parses the {@code role} field of a node's status message. */
   public static NodeRole of(NodeStatusOrBuilder status) {
     for (NodeRole value : values()) {
       if (value.label.equals(status.getRole())) {

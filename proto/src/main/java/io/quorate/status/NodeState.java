@@ -24,12 +24,12 @@ public enum NodeState {
   STOPPED,
   REMOVED,
   UNREACHABLE,
-  /** The field is empty, or was set by a newer version. */
+  /** The node reported no state, or a state that only a newer release knows. */
   UNKNOWN;
 
   private final String label = name().toLowerCase(Locale.ROOT);
 
-  /** Returns the value of the status message's {@code state} field. */
+  /** Parses the {@code state} field of a node's status message. */
   public static NodeState of(NodeStatusOrBuilder status) {
     for (NodeState value : values()) {
       if (value.label.equals(status.getState())) {

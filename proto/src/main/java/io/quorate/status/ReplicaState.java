@@ -8,7 +8,10 @@ public enum ReplicaState {
   SYNCING,
   LAGGING,
   DISCONNECTED,
-  /** No leader has reported a state, or a newer version reported it. */
+  /**
+   * No leader has reported the replica's state, or the state is one that only a newer release
+   * knows.
+   */
   UNKNOWN;
 
   private final String label = name().toLowerCase(Locale.ROOT);

@@ -8,10 +8,16 @@ package io.quorate.text;
  * share a term. The first epoch has no range. JSON, metrics and the protocol use the raw term.
  */
 public final class Terms {
-  /** The number of raw terms reserved for each epoch number. */
+  /**
+   * The number of Raft terms reserved for each epoch, so that different epochs never use the same
+   * term.
+   */
   public static final long PER_EPOCH = 1_000_000_000_000L;
 
-  /** The number of terms that an epoch after the first can use. */
+  /**
+   * The number of Raft terms that each epoch after the first can use, out of the {@link #PER_EPOCH}
+   * reserved for it.
+   */
   public static final long PER_RANGE = 1_000_000;
 
   private Terms() {}

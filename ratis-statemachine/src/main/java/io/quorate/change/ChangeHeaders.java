@@ -11,8 +11,8 @@ public final class ChangeHeaders {
   private ChangeHeaders() {}
 
   /**
-   * Returns whether the change records that {@code resolve} abandoned an operation, which can then
-   * never be applied.
+   * Returns whether the change records an abandoned operation: one that a client resolved as not
+   * applied, so that it can never be applied later.
    */
   public static boolean isAbandonment(Change change) {
     return change.getSession().getKind().equals("abandoned");

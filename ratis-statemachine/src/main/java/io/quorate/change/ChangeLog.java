@@ -49,7 +49,10 @@ public final class ChangeLog {
   private static final int SEGMENTS_PER_LIMIT = 64;
   private static final int MAX_SEGMENT_RECORDS = 1024;
 
-  /** The maximum number of segments trimmed per log entry. An entry closes at most two segments. */
+  /**
+   * The maximum number of change log segments trimmed per log entry. Trimming keeps up, because an
+   * entry adds at most two segments.
+   */
   private static final int MAX_TRIMMED_PER_ENTRY = 16;
 
   /**
@@ -68,13 +71,13 @@ public final class ChangeLog {
     }
   }
 
-  private long first = 1; // counter of the oldest retained record
-  private long next = 1; // counter of the next record
-  private long bytes; // total size of the retained records
-  private long openFirst = 1; // first counter of the open segment
+  private long first = 1; // number of the oldest retained change
+  private long next = 1; // number that the next change will get
+  private long bytes; // total size of the retained changes
+  private long openFirst = 1; // first change in the unclosed segment
   private long openBytes;
-  private long openFirstMs; // time of the open segment's first record
-  private long openLastMs; // time of the open segment's last record
+  private long openFirstMs; // time of the open segment's first change
+  private long openLastMs; // time of the open segment's last change
   private final Deque<Segment> segments = new ArrayDeque<>();
 
   /** The changes made so far by the operation that is being applied. */
@@ -87,7 +90,9 @@ public final class ChangeLog {
 
   private ChangeLog() {}
 
-  /** Loads only the counters, which is sufficient for reading the change log. */
+  /**
+   * Loads the change log for reading only. This skips the segment list, which only appending needs.
+   */
   static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
     Bytes stored = state.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY);
@@ -115,13 +120,14 @@ public final class ChangeLog {
   }
 
   /**
-   * Returns the counter of the oldest retained record, or {@link #next} if the change log is empty.
+   * Returns the counter (sequence number) of the oldest retained change, or {@link #next} if the
+   * change log is empty.
    */
   public long first() {
     return first;
   }
 
-  /** Returns the counter that will be assigned to the next record. */
+  /** Returns the counter (sequence number) that the next change will get. */
   public long next() {
     return next;
   }
@@ -199,7 +205,10 @@ public final class ChangeLog {
         batch);
   }
 
-  /** Attaches {@link DeleteTargets} to the current operation, after all of its other changes. */
+  /**
+   * Records the keys and documents that the current operation tried to delete, even if they did not
+   * exist. Call this after the operation's other changes. See {@link DeleteTargets}.
+   */
   public void deleteTargets(List<WriteTarget> targets) {
     if (!targets.isEmpty()) {
       if (pending.isEmpty()) {
@@ -262,8 +271,9 @@ public final class ChangeLog {
   }
 
   /**
-   * Closes the open segment if it has reached its maximum age, so that this entry's changes do not
-   * delay the trimming of older ones.
+   * Prepares the change log for a new log entry. Closes the current segment if it has reached its
+   * maximum age: segments are trimmed whole, so adding new changes to it would keep the old ones
+   * too long.
    */
   public void beginEntry(Batch batch, ChangeLimits limits) {
     if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / SEGMENTS_PER_LIMIT) {

@@ -75,8 +75,8 @@ public final class ChangeQuery {
     // Start at the first retained record to avoid iterating over trimmed data.
     long start = Math.max(counter, ChangeLog.load(state).first());
     if (limit > 0) {
-      // Changes are keyed by the counter of the last change in their entry, so the first key found
-      // covers `start`.
+      // All changes of a log entry are stored under the counter of the last one, so the first key
+      // at or after `start` contains the change `start`.
       state.scan(
           ColumnFamily.CHANGE,
           Keyspace.change(start),
@@ -86,8 +86,8 @@ public final class ChangeQuery {
             List<Change> changes = parse(key, value.bytes(), parser, unpack);
             long first = Keyspace.changeCounter(key) - changes.size() + 1;
             if (!records.isEmpty() && first > records.getLast().counter() + 1) {
-              // A gap means that trimmed files were deleted during the scan, not necessarily
-              // oldest first. Start over after the gap.
+              // A gap in the counters means that files of trimmed changes were deleted during the
+              // scan, not necessarily oldest first. Discard the records before the gap.
               records.clear();
               remainingBytes[0] = byteBudget;
             }
@@ -122,8 +122,9 @@ public final class ChangeQuery {
   }
 
   /**
-   * Returns whether the stored value is a single change, as written by disk format 1. Such a value
-   * starts with the index field, which is always present because it is never 0.
+   * Returns whether a stored value is a single change (disk format 1) rather than a list of
+   * changes. A single change always starts with its log index field, because protobuf omits only
+   * fields that are 0.
    */
   private static boolean isSingle(Bytes stored) {
     return !stored.isEmpty() && stored.array()[0] == Change.INDEX_FIELD_NUMBER << 3;

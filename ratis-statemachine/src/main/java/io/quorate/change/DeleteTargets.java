@@ -10,15 +10,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Determines the keys and documents that an operation tried to delete but that may not have
- * existed. Such a delete changes nothing, but it supersedes an earlier write that was rolled back,
- * so the replay of rolled-back writes must see it.
+ * Determines the keys and documents that an operation tried to delete, whether or not they existed.
+ * The change log records them so that a replay of rolled-back writes does not restore a key that a
+ * client has deleted since the rollback.
  */
 public final class DeleteTargets {
   private DeleteTargets() {}
 
   /**
-   * Returns the targets of an applied operation; a rejected operation has none.
+   * Returns the keys and documents that an operation tried to delete, or an empty list if the
+   * operation was rejected.
    *
    * @param operation a command, or a step of a transaction
    */

@@ -100,9 +100,9 @@ public final class ClusterTable {
   }
 
   /**
-   * Appends a record to the election history and deletes the oldest records beyond the limit. An
-   * amendment is stored as an additional record and supersedes the original when the history is
-   * read.
+   * Appends a record to the election history and deletes the oldest records beyond the limit. A
+   * correction to an earlier record of the same term is appended too, and hides the original when
+   * the history is read.
    *
    * @param ordinal the position of the command in its log entry
    */

@@ -64,8 +64,8 @@ public final class TermHistory {
   public record Span(long firstTerm, long lastTerm, long lastIndex) {}
 
   /**
-   * Returns one span for each epoch that contributed to the state, oldest first. The first span
-   * also covers the terms that are too old to be kept.
+   * Returns the range of log entries that each epoch contributed to the state, oldest first. The
+   * first range also covers the terms that this history no longer retains.
    */
   public List<Span> spans(TermIndex applied) {
     var spans = new ArrayList<Span>();
@@ -99,8 +99,8 @@ public final class TermHistory {
   }
 
   /**
-   * Returns the highest index, at most {@code index}, up to which this log has no entry with a term
-   * later than {@code term}.
+   * Returns the index of the last entry whose term is at most {@code term}, or {@code index} if
+   * that is lower.
    */
   public long lastIndexUpTo(long term, long index) {
     return starts.stream()
@@ -130,10 +130,10 @@ public final class TermHistory {
   }
 
   /**
-   * Returns whether the entry that (epoch, term) wrote at the index may be part of this log.
-   * Returns false only if that entry is known to have been lost. Positions that cannot be checked
-   * return true: those before the oldest retained term, and those beyond the applied index unless
-   * their term is already over.
+   * Returns whether the entry written at the given epoch, term and index may still be part of this
+   * log. Returns false only if the entry is known to have been lost. Returns true if that cannot be
+   * checked: the entry predates the oldest retained term, or its index has not been applied yet and
+   * no later term has begun.
    *
    * @param appliedIndex the index of the last applied entry
    */

@@ -22,8 +22,8 @@ public sealed interface Command {
   }
 
   /**
-   * Returns whether the command concerns keys, documents, leases or sessions, none of which a
-   * witness stores.
+   * Returns whether the command affects keys, documents, leases or sessions. A witness (a voter
+   * without data) skips such commands.
    */
   default boolean isDataCommand() {
     return switch (this) {
@@ -79,7 +79,7 @@ public sealed interface Command {
 
   /**
    * Records the cause and timing of a leader change, as measured by the new leader. A duration of
-   * -1 means not measured. A later record for the same term amends this one.
+   * -1 means not measured. A later record for the same term supersedes this one.
    */
   record RecordElection(
       long wallMs,
@@ -95,7 +95,8 @@ public sealed interface Command {
       implements Command {}
 
   /**
-   * Makes every node record its digest root at this log index, so that replicas can be compared.
+   * Makes every node record the digest (hash) of its data at this log index, so that replicas can
+   * be compared.
    */
   record DigestMark() implements Command {}
 

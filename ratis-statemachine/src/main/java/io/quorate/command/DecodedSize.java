@@ -19,8 +19,8 @@ public final class DecodedSize {
   public static final int OBJECT_BYTES = 96;
 
   /**
-   * The number of objects counted for an unknown field, which protobuf stores as a map entry with
-   * several lists.
+   * The number of heap objects assumed for each unknown protobuf field, which is stored as a map
+   * entry with several lists.
    */
   private static final int OBJECTS_PER_UNKNOWN_FIELD = 4;
 

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface DocumentOperation extends Command.Operation {
   /**
-   * Creates a collection. The create index and document count of the given collection are cleared.
+   * Creates a collection. The create index and document count in the request are ignored, because
+   * the server assigns them.
    */
   record CreateCollection(Collection collection) implements DocumentOperation {
     public CreateCollection {
@@ -35,7 +36,8 @@ public sealed interface DocumentOperation extends Command.Operation {
 
   /**
    * Writes the documents atomically and in order. An ID may occur more than once unless there is a
-   * precondition. The version, create index and modify index of the given documents are cleared.
+   * precondition. The versions and log indexes in the request are ignored, because the server
+   * assigns them.
    */
   record Put(String collection, List<Document> documents, Precondition precondition)
       implements DocumentOperation, KvOperation.Step {
@@ -97,7 +99,10 @@ public sealed interface DocumentOperation extends Command.Operation {
       Fields filter,
       boolean partial)
       implements DocumentOperation, KvOperation.Step {
-    /** Creates an atomic delete. */
+    /**
+     * Creates an all-or-nothing delete, which is rejected if it exceeds the work limit of a log
+     * entry.
+     */
     public Delete(String collection, List<String> ids, Precondition precondition, Fields filter) {
       this(collection, ids, precondition, filter, false);
     }

@@ -21,8 +21,8 @@ final class DocumentValidator {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,128}");
 
   /**
-   * The maximum nesting depth of values. Each filter nested in a list, as under {@code $and}, adds
-   * up to four levels.
+   * The maximum nesting depth of the values in a filter. One filter level, such as a condition
+   * inside {@code $and}, takes up to four levels of nested values.
    */
   private static final int MAX_DEPTH = 4 * Filter.MAX_LEVELS;
 
@@ -113,7 +113,7 @@ final class DocumentValidator {
     checkDocumentId(document.getId());
     if (document.getVectorOmitted() || document.getMetadataOmitted()) {
       throw new InvalidCommandException(
-          "document \"%s\" was read without its %s, which writing it back would erase; read the whole document first"
+          "document \"%s\" was fetched without its %s, so writing it back would erase data; read the whole document first"
               .formatted(document.getId(), document.getVectorOmitted() ? "vector" : "metadata"));
     }
     if (document.getVectorCount() > Limits.DIMENSION) {

@@ -43,7 +43,7 @@ public record Entry(
   public static final int TEXT_FIELDS = 6;
 
   /**
-   * The first entry version in which the work of applying an entry is limited by a budget (design
+   * The first entry version that limits how much work applying one entry may take (design record
    * 035).
    */
   public static final int BOUNDED_WORK = 7;
@@ -58,12 +58,12 @@ public record Entry(
    */
   public static final int DELETE_TARGETS = 7;
 
-  /** The first entry version in which a new collection with text fields uses text analyzer 2. */
+  /** The first entry version in which new collections use version 2 of the full-text analyzer. */
   public static final int TEXT_ANALYZER_2 = 7;
 
   /**
-   * The first entry version that implies a member follows the replication mode recorded in the
-   * epoch.
+   * The first entry version of the releases that support changing the replication mode at run time.
+   * Such a member uses the mode recorded for the current epoch instead of its configured mode.
    */
   public static final int RECORDED_MODE = 7;
 
@@ -90,8 +90,8 @@ public record Entry(
   }
 
   /**
-   * Returns the part of this entry that a witness applies: the commands for cluster membership and
-   * settings. Returns this entry if it has no other commands.
+   * Returns the part of this entry that a witness (a voter without data) applies: the commands for
+   * cluster membership and settings. Returns this entry if it has no other commands.
    */
   public Entry withoutData() {
     List<ProposedCommand> clusterCommands =

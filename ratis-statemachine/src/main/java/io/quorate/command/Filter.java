@@ -177,8 +177,9 @@ public sealed interface Filter {
     }
 
     /**
-     * Returns whether any of the sorted values satisfies the range operator. Values of the same
-     * type are adjacent, so only the neighbor of the bound needs to be checked.
+     * Returns whether any of a field's sorted values satisfies this range comparison, such as
+     * {@code $gt}. Values of the same type are adjacent, so it is enough to check the value next to
+     * the operand in sort order.
      */
     private boolean anyInRange(List<Value> found) {
       Value bound = values.getFirst();

@@ -26,8 +26,8 @@ public sealed interface LeaseOperation extends Command.Operation {
   record KeepAlive(long leaseId) implements LeaseOperation {}
 
   /**
-   * Revokes a lease and deletes its keys. This entry deletes at most {@link Limits#KEYS_PER_CHUNK}
-   * keys; later {@code ExpireLeases} commands delete the rest.
+   * Revokes a lease and deletes its keys. The revocation itself deletes at most {@link
+   * Limits#KEYS_PER_CHUNK} keys; later {@code ExpireLeases} commands delete the rest.
    */
   record Revoke(long leaseId) implements LeaseOperation {}
 }

@@ -40,9 +40,9 @@ public final class Limits {
   public static final int LIST_VALUES = 1000;
 
   /**
-   * The maximum number of metadata and filter values in a write, where a list counts as its
-   * elements plus one. This limit is checked only before a write is proposed, because entries of
-   * older versions may exceed it.
+   * The maximum number of metadata and filter values in a write. A list counts as one value plus
+   * its elements. The limit is checked when a write is proposed but not when it is applied, because
+   * log entries from older releases may exceed it.
    */
   public static final int WRITE_VALUES = 100_000;
 

@@ -105,7 +105,10 @@ public record ReplicaSet(
     return elected ? members.contains(member) : primary.equals(member);
   }
 
-  /** Returns whether the other set equals this one, ignoring whether either was forced. */
+  /**
+   * Returns whether the two sets are equal in every component except {@code forced}, which only
+   * records how members were removed.
+   */
   public boolean isEquivalentTo(ReplicaSet other) {
     return primary.equals(other.primary)
         && members.equals(other.members)

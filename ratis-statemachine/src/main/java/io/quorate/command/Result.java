@@ -34,8 +34,8 @@ public sealed interface Result {
   record SessionOpened(long sessionId, long ttlMs) implements Result {}
 
   /**
-   * The outcome of resolving an operation. If the operation was applied, {@code result} and {@code
-   * index} are its original result and log index.
+   * The answer to a client's query about whether an earlier operation took effect. If that
+   * operation was applied, {@code result} and {@code index} are its original result and log index.
    */
   record Resolved(boolean applied, @Nullable Result result, long index) implements Result {}
 

@@ -80,8 +80,9 @@ public final class Digest {
   }
 
   /**
-   * Records the digest root as of the batch's log entry. Only the 16 most recent marks are
-   * retained. Must be called after {@link #update}.
+   * Stores the digest root for the batch's log index, so that it can be compared with other nodes'
+   * roots at that index. Only the 16 most recent roots are retained. Must be called after {@link
+   * #update}.
    */
   public void mark(Batch batch) {
     batch.put(ColumnFamily.META, Keyspace.digestMark(batch.index()), Bytes.wrap(root().bytes()));

@@ -109,7 +109,7 @@ public record DistinctVectors(
           (key, value) -> {
             Hash128 next = Hash128.read(key.array(), prefix.size());
             if (found.size() > before && found.getLast().equals(next)) {
-              return false; // seek past the duplicates
+              return false; // skip other documents with this vector
             }
             found.add(next);
             return found.size() < limit;

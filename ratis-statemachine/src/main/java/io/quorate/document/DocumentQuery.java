@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class DocumentQuery {
   private static final int DEFAULT_LIMIT = 100;
 
-  /** Heap per vector component in a reply: its floats, and their boxed form for JSON. */
+  /**
+   * The estimated heap bytes per vector component in a reply, including the boxed copy made for
+   * JSON output.
+   */
   private static final int COMPONENT_BYTES = 28;
 
   /** The number of leading code points of a string that are compared when sorting documents. */
@@ -245,7 +248,7 @@ public final class DocumentQuery {
       try {
         return Field.parseFrom(page.substring(query.size()));
       } catch (InvalidProtocolBufferException e) {
-        // Reported below as an invalid page token.
+        // A malformed token falls through to the "page token is not valid" error.
       }
     }
     throw new InvalidCommandException(

@@ -36,7 +36,9 @@ record DocumentRecord(
     Bytes metadata) {
   private static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
 
-  /** Up to this size, decoding needs too little memory to be worth estimating. */
+  /**
+   * The metadata size up to which decoding needs so little heap that it is not worth estimating.
+   */
   private static final int SMALL_METADATA_BYTES = 8 << 10;
 
   static @Nullable DocumentRecord find(StateReader state, Bytes key) {
@@ -81,7 +83,10 @@ record DocumentRecord(
     }
   }
 
-  /** Decodes the metadata for a caller that drops it before reading the next document. */
+  /**
+   * Decodes the document's metadata. The caller must release the result before reading the next
+   * document, because its memory is counted only as temporary.
+   */
   Fields fields(StateReader state) {
     if (metadata.size() > SMALL_METADATA_BYTES) {
       state.reserveTransient(heapBytes());

@@ -66,7 +66,8 @@ public final class DocumentTable {
           Result.Reason.ALREADY_EXISTS, "collection " + name + " exists already", 0);
     }
     if (droppedNames.contains(name)) {
-      // Otherwise, old and new documents could have the same version and create index.
+      // Reject recreating a collection in the log entry that dropped it, because its old and new
+      // documents could then have the same version and create index.
       return new Result.Rejected(
           Result.Reason.ALREADY_EXISTS,
           "collection " + name + " is being dropped at this moment: create it again",
@@ -171,7 +172,7 @@ public final class DocumentTable {
 
   /**
    * Writes all documents. If the result is a rejection, the caller must roll the batch back. The
-   * budget is checked between documents, so a single document always fits.
+   * work limit is checked only between documents, so a put of a single document never exceeds it.
    */
   public Result put(DocumentOperation.Put put) {
     StoredCollection collection = StoredCollection.find(batch, put.collection());

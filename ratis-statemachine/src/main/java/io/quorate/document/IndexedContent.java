@@ -18,14 +18,15 @@ public sealed interface IndexedContent permits DistinctVectors, TextFields {
   String name();
 
   /**
-   * Returns the number of documents in the collection, including those without this kind of
-   * content.
+   * Returns the number of documents in the collection, including those that have no vector or text
+   * to index.
    */
   long documents();
 
   /**
-   * Returns a label that is safe to use as a file name. It distinguishes this content from other
-   * content with the same collection number, for example in a diverged history.
+   * Returns a label for this index's source data that is safe to use as a file name. The collection
+   * number alone is not enough, because a diverged history may use the same number for another
+   * collection.
    */
   String label();
 

@@ -20,6 +20,9 @@ public interface Indexes {
    */
   @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(String collection, long number);
 
-  /** Returns an empty full-text index, as {@link SearchIndex#emptyTextIndex} does. */
+  /**
+   * Returns an empty full-text index. A search that uses it indexes all documents in memory; see
+   * {@link SearchIndex#emptyTextIndex}.
+   */
   SearchIndex.TextSnapshot emptyTextIndex();
 }

@@ -4,14 +4,20 @@ import com.google.protobuf.Message;
 import io.quorate.command.Values;
 import io.quorate.proto.v1.Document;
 
-/** Tracks the size of a reply that contains documents. One document always fits. */
+/**
+ * Checks the size of a reply that contains documents against the reply limits. A reply with a
+ * single document is never too large.
+ */
 final class ReplySize {
   private static final int MAX_BYTES = 3 << 20;
 
-  /** Limits the heap, which depends on the number of values more than on their size. */
+  /**
+   * The maximum number of metadata values in a reply. Heap usage depends more on the number of
+   * values than on their encoded size.
+   */
   private static final int MAX_VALUES = 300_000;
 
-  /** The limits, for error messages. */
+  /** A description of the reply size limits, for use in error messages. */
   static final String LIMITS = MAX_BYTES + " bytes or " + MAX_VALUES + " metadata values";
 
   private int documents;
@@ -19,7 +25,7 @@ final class ReplySize {
   private long values;
 
   /**
-   * Adds a document.
+   * Counts a document toward the size of the reply.
    *
    * @param item the part of the reply that contains the document
    */
@@ -29,12 +35,18 @@ final class ReplySize {
     values += Values.count(document.getMetadata());
   }
 
-  /** Returns whether a page must end here. */
+  /**
+   * Returns whether the reply has exceeded a size limit, so that no more documents may be added to
+   * the page.
+   */
   boolean isFull() {
     return bytes > MAX_BYTES || values > MAX_VALUES;
   }
 
-  /** Returns whether a reply that cannot be paginated must be rejected. */
+  /**
+   * Returns whether the reply has several documents and exceeds a size limit. A request without
+   * pagination is then rejected.
+   */
   boolean isTooLarge() {
     return documents > 1 && isFull();
   }

@@ -67,7 +67,10 @@ public interface SearchIndex {
      */
     List<DocumentUpdate> pendingUpdates();
 
-    /** Returns the counter of the last change that was examined for {@link #pendingUpdates}. */
+    /**
+     * Returns the change log position up to which {@link #pendingUpdates} is complete. The caller
+     * must read any later changes from the change log.
+     */
     long changes();
 
     @Override

@@ -40,7 +40,8 @@ public record TextFields(
 
   /** Returns the analyzer version of a collection, or 0 if it has no text fields. */
   public static int analyzerOf(Collection collection) {
-    // Version 1 is not stored, which keeps the digest of older collections unchanged.
+    // Analyzer version 1 is stored as 0, so that collections created before the field existed keep
+    // the same bytes and digest.
     return collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer());
   }
 

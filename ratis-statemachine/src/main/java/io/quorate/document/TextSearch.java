@@ -25,7 +25,8 @@ final class TextSearch implements AutoCloseable {
    */
   private static final int MAX_UNINDEXED_DOCUMENTS = 2_000;
 
-  // The heap that Lucene needs for a document of distinct terms, during and after indexing.
+  // The heap bytes that Lucene needs per character of text whose terms are all distinct: first
+  // while indexing, then for the finished index.
   private static final int INDEXING_BYTES_PER_CHARACTER = 16;
   private static final int INDEX_BYTES_PER_CHARACTER = 4;
 

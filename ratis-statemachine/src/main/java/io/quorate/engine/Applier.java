@@ -212,7 +212,8 @@ final class Applier {
       return result;
     }
 
-    // No default: a new command does not compile until it is handled.
+    // The switch has no default branch, so that adding a command type without handling it here is
+    // a compile error.
     private Result execute(ProposedCommand proposed, int ordinal) {
       return switch (proposed.command()) {
         case KvOperation.Put put -> kv.put(put);
@@ -269,8 +270,8 @@ final class Applier {
     }
 
     /**
-     * Returns an ID that is unique in this log, because an entry has fewer commands than the
-     * multiplier.
+     * Derives a lease or session ID from the log index and the command's position in its entry. The
+     * ID is unique within this log.
      */
     private long derivedId(int ordinal) {
       return batch.index() * Limits.ENTRY_COMMANDS + ordinal;

@@ -41,7 +41,8 @@ public final class ClusterStateReset {
   public static Checkpoint begin(Path copy, Path target, Bytes origin) {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
       Position last = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
-      // Restart terms too: a new term lower than the stored one would look like lost history.
+      // Reset the stored term to 1. The new cluster's terms start over, and a term lower than the
+      // stored one would look like lost history.
       var start = new TermIndex(1, last.applied().index());
       var batch =
           new Batch(store, start.term(), start.index(), last.timeMs(), 0, new RecordHasher());

@@ -76,13 +76,16 @@ public final class Engine implements AutoCloseable {
    */
   private @Nullable RuntimeException failure;
 
-  /** The lock held while a batch is written and the new head is published. */
+  /**
+   * The lock held while a batch is written and its log position is published, so that a new view
+   * sees both or neither.
+   */
   private final Object commitLock = new Object();
 
   private volatile StateSummary head;
 
   @GuardedBy("commitLock")
-  private StateSummary stored; // last summary written; lags head after advance()
+  private StateSummary stored; // as last stored; advance() skips this
 
   @GuardedBy("commitLock")
   private long writtenBytes; // total since the engine was opened
@@ -93,15 +96,18 @@ public final class Engine implements AutoCloseable {
   private volatile TermIndex durable;
 
   /**
-   * The counter below which changes have been durably trimmed, so that a crash cannot bring them
-   * back.
+   * The change log position below which trimming has been flushed to disk, so that a crash cannot
+   * bring the trimmed changes back.
    */
   private volatile long trimmedTo;
 
   /** The highest log entry version applied so far. Only written by the apply thread. */
   private volatile int entryVersion;
 
-  /** The most recent digest mark, or null if there is none. Only written by the apply thread. */
+  /**
+   * The data hash recorded by the latest {@code DigestMark} command, or null if there is none. Only
+   * written by the apply thread.
+   */
   private volatile @Nullable DigestMark lastMark;
 
   private volatile @Nullable Consumer<View> markListener;
@@ -230,7 +236,7 @@ public final class Engine implements AutoCloseable {
     return head.settings();
   }
 
-  /** Returns a log index after which no entry has changed the node registry. */
+  /** Returns a log index at or after the last change to the registered nodes. */
   public long nodesIndex() {
     return head.nodesIndex();
   }
@@ -288,7 +294,8 @@ public final class Engine implements AutoCloseable {
       throw e;
     } finally {
       if (!written) {
-        // The in-memory state of the features is now ahead of the database.
+        // The batch was not written, so the applier's cached state is ahead of the database.
+        // Discard the applier so that it is reloaded.
         applier = null;
       }
     }
@@ -335,7 +342,7 @@ public final class Engine implements AutoCloseable {
                 : before.nodesIndex());
     synchronized (commitLock) {
       onResults.accept(results);
-      cache.invalidate(batch); // first, so that a failure leaves nothing stale
+      cache.invalidate(batch); // before the write, which may fail
       write(after, batch);
       head = after;
     }
@@ -419,12 +426,12 @@ public final class Engine implements AutoCloseable {
       target = stored;
       bytesToFlush = writtenBytes;
     }
-    do { // rarely needs a second iteration
+    do { // flush() can return early, though rarely
       store.flush();
     } while (flushedIndex() < target.applied().index());
     TermIndex reached;
     synchronized (commitLock) {
-      // A concurrent flush may have advanced further.
+      // Take the maximum, because a concurrent flush may already have covered more bytes.
       flushedBytes = Math.max(flushedBytes, bytesToFlush);
       if (target.applied().index() > durable.index()) {
         durable = target.applied();
@@ -494,14 +501,18 @@ public final class Engine implements AutoCloseable {
     return Digest.marks(store);
   }
 
-  /** Returns the most recent digest mark. Never blocks on the store. */
+  /**
+   * Returns the data hash recorded by the latest {@link Command.DigestMark} command. Never blocks
+   * on the store.
+   */
   public Optional<DigestMark> lastMark() {
     return Optional.ofNullable(lastMark);
   }
 
   /**
-   * Sets the listener that receives a view of the state at each later {@link Command.DigestMark}.
-   * All nodes have the same state at a mark.
+   * Sets a listener that receives a snapshot of the state whenever a {@link Command.DigestMark}
+   * command is applied. All nodes take that snapshot at the same log index, so their snapshots can
+   * be compared.
    *
    * @param listener the listener, which must close the view and must not block, or null to remove
    *     the listener
@@ -531,8 +542,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Creates a checkpoint that contains only cluster metadata, for a witness. Its size does not
-   * depend on the amount of data.
+   * Creates a checkpoint that contains only cluster metadata, for a witness (a voter without data).
+   * Its size does not depend on the amount of user data.
    */
   public Checkpoint checkpointWithoutData(Path directory) {
     flush();
@@ -605,7 +616,10 @@ public final class Engine implements AutoCloseable {
     return store.liveFiles();
   }
 
-  /** Returns the current value of {@link View#operations}. Never blocks on the store. */
+  /**
+   * Returns the total number of changes ever recorded in the change log, like {@link
+   * View#operations}. Never blocks on the store.
+   */
   public long operations() {
     return head.nextChange() - 1;
   }

@@ -57,7 +57,7 @@ public final class View implements AutoCloseable {
 
   private final Snapshot state;
 
-  /** The snapshot, possibly with a memory limit. */
+  /** The reader for this view's snapshot, which may enforce a per-request memory limit. */
   private final StateReader reader;
 
   private final StateSummary head;
@@ -78,10 +78,10 @@ public final class View implements AutoCloseable {
   }
 
   /**
-   * Returns the same view for one request. Its scans and document reads report the heap that they
-   * are about to use. It shares this view's snapshot, so it need not be closed.
+   * Returns a view of the same snapshot that enforces one request's memory limit. Its scans and
+   * document reads call {@code reserve} before they use heap. The returned view need not be closed.
    *
-   * @param reserve accepts a number of bytes, or throws to abort the read
+   * @param reserve a callback that accepts a number of bytes, or throws to abort the read
    */
   public View metered(LongConsumer reserve) {
     return new View(state, new MeteredReader(state, reserve), head, cache, generation);
@@ -98,8 +98,8 @@ public final class View implements AutoCloseable {
   }
 
   /**
-   * Returns the generation number of this node's database, which changes whenever a checkpoint is
-   * installed.
+   * Returns a number that identifies this node's current copy of the database. It changes whenever
+   * a checkpoint replaces the database.
    */
   public long generation() {
     return generation;
@@ -269,7 +269,7 @@ public final class View implements AutoCloseable {
     return head.firstChange();
   }
 
-  /** Returns the value of {@link Engine#nodesIndex} at this view's position. */
+  /** Returns a log index at or after the last change to the registered nodes, as of this view. */
   public long nodesIndex() {
     return head.nodesIndex();
   }

@@ -183,7 +183,10 @@ public final class KvCache {
     private final int[] hashes;
     private final int sets;
 
-    /** The position of the next record. It starts above 0, because 0 marks a free slot. */
+    /**
+     * The position at which the next record is written. Positions start above 0, because 0 marks a
+     * free index slot.
+     */
     private long end;
 
     Ring(ByteBuffer bytes) {

@@ -2,7 +2,7 @@ package io.quorate.kv;
 
 import io.quorate.command.KeyValue;
 
-/** Callbacks through which key writes affect leases and the change log. */
+/** Callbacks through which key-value writes update leases and the change log. */
 public interface KvEffects {
   /** Returns whether the lease is alive, so that keys can be attached to it. */
   boolean leaseAlive(long leaseId);

@@ -58,7 +58,7 @@ public final class KvHeaders {
   /** The header of a record and the size of the entire record. */
   record Cached(Bytes header, int recordSize) {}
 
-  /** Returns null if the key is not cached. */
+  /** Returns the cached header and record size of a key, or null if the key is not cached. */
   @Nullable Cached find(Bytes key) {
     int slot = slotOf(key, RecordHasher.hash32(key));
     if (slot < 0) {
@@ -188,8 +188,8 @@ public final class KvHeaders {
     return hash | 1;
   }
 
-  // These return the first slot of a key's two candidate sets, chosen by the low bits of each half
-  // of the hash.
+  // Each key may be stored in one of two sets of slots. firstSet and secondSet return where those
+  // sets start, each using the low bits of one half of the hash.
   private int firstSet(int hash) {
     return (hash & (tags.length / WAYS - 1)) * WAYS;
   }

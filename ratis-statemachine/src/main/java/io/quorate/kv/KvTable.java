@@ -15,7 +15,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the key writes of one log entry. Used only by the apply thread.
+ * Applies the key-value writes of one log entry. Used only by the apply thread.
  *
  * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
  * a key that is deleted and recreated within one entry; see {@link DeletedVersions}.
@@ -112,7 +112,10 @@ public final class KvTable {
      */
     private static final int RECORDS_PER_KEY = 5;
 
-    /** The number of records touched by deleting a key that contain a copy of the key. */
+    /**
+     * The number of stored records that contain a copy of a deleted key. Used to estimate the bytes
+     * that a range delete writes.
+     */
     private static final int COPIES_PER_KEY = 3;
 
     private final int limit;
@@ -155,7 +158,7 @@ public final class KvTable {
     if (cached == null) {
       return KvQuery.header(batch, key).orElse(null);
     }
-    batch.budget().read(key.size() + cached.recordSize()); // same cost as a cache miss
+    batch.budget().read(key.size() + cached.recordSize()); // charged as if it were not cached
     batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
     return KvRecord.withoutValue(key, cached.header());
   }

@@ -55,7 +55,8 @@ public final class LeaseTable {
       return notFound(revoke.leaseId());
     }
     effects.changed(lease.id(), lease.ttlMs(), "revoked");
-    // Mark the lease as expired now, so that ExpireLeases deletes the keys that this entry cannot.
+    // Mark the lease as expired, so that later ExpireLeases commands delete any keys that exceed
+    // this entry's limit.
     lease = moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs())).markEnding();
     write(lease);
     return deleteKeys(lease, Limits.KEYS_PER_CHUNK);

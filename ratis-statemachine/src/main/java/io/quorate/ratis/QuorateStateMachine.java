@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts the {@link Engine} to the Ratis state machine interface. A new instance is created each
- * time a division starts.
+ * time the local Raft member (a Ratis division) starts.
  *
  * <p>The engine's durable position is reported to Ratis as a snapshot without files, so Ratis
  * replays the log from the next entry and never purges beyond that position. Ratis does not take
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class QuorateStateMachine extends BaseStateMachine {
   private final StateMachineHost host;
 
-  // Replaced only while Ratis has paused this state machine.
+  // The engine is replaced only while Ratis has paused this state machine.
   private volatile @Nullable Engine engine;
   private volatile @Nullable DurableSnapshot durable;
 
@@ -111,9 +111,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Applies a committed entry. Never throws: an exception would make the Ratis updater thread close
-   * the division, which deadlocks if another thread is already closing it. The host closes the
-   * division instead.
+   * Applies a committed entry. Never throws: an exception would make Ratis's apply thread close the
+   * local Raft member, which deadlocks if another thread is already closing it. Failures are
+   * reported to the {@link StateMachineHost}, which closes the member.
    */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
@@ -225,7 +225,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
     if (position.index() < 0) {
       return null;
     }
-    // Ratis calls this in hot loops, so allocate only when the position changes.
+    // Ratis requests the latest snapshot very often, so reuse the object until the durable
+    // position changes.
     DurableSnapshot cached = durable;
     if (cached == null || !cached.position.equals(position)) {
       cached = new DurableSnapshot(position);
@@ -235,8 +236,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Returns the durable index without flushing. Flushes run on a dedicated thread so that they do
-   * not block the updater thread.
+   * Returns the last log index that is already flushed, which Ratis treats as the snapshot index.
+   * Does not flush, because that would block the apply thread; a dedicated thread flushes instead.
    */
   @Override
   public long takeSnapshot() {
@@ -267,7 +268,10 @@ public final class QuorateStateMachine extends BaseStateMachine {
     super.close();
   }
 
-  /** Closes the engine. The host first discards the entries that are waiting to be applied. */
+  /**
+   * Closes the engine through the {@link StateMachineHost}, which first discards any entries that
+   * are still waiting to be applied.
+   */
   private void closeEngine() {
     Engine last = engine;
     if (last != null) {
@@ -281,9 +285,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
       notifyInstallSnapshotFromLeader(
           RoleInfoProto role, org.apache.ratis.server.protocol.TermIndex first) {
     if (getLifeCycleState() != LifeCycle.State.RUNNING) {
-      // The previous checkpoint is still being opened, and the leader will retry. Do not throw:
-      // Ratis would assume that a snapshot installation is in progress until the division
-      // restarts.
+      // The previous checkpoint is still being opened, so ignore this notification; the leader
+      // will retry. After an exception, Ratis would consider a snapshot installation to be in
+      // progress until the local Raft member restarts.
       return CompletableFuture.completedFuture(null);
     }
     TermIndex applied = engine().applied();

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  */
 public interface StateMachineHost {
   /**
-   * Called when the division begins to start. If the start fails, Ratis closes neither the division
-   * nor its state machine, so the host must close them.
+   * Called when the Ratis division (the local Raft member) begins to start. If startup fails, Ratis
+   * closes neither the division nor its state machine, so the implementation must close them.
    */
   default void starting(RaftServer.Division division) throws IOException {}
 
   /**
-   * Opens the engine on the current generation of the state directory. Called when the division
-   * starts and after a checkpoint is installed.
+   * Opens the engine on the node's current database. Called when the local Raft member starts and
+   * after a checkpoint is installed.
    */
   Engine open() throws IOException;
 
@@ -35,8 +35,8 @@ public interface StateMachineHost {
   }
 
   /**
-   * Closes the engine. Called when the division has stopped or is about to replace its state with a
-   * checkpoint.
+   * Closes the engine. Called when the local Raft member has stopped or is about to replace its
+   * state with a checkpoint.
    */
   void close(Engine engine);
 
@@ -74,7 +74,7 @@ public interface StateMachineHost {
 
   /**
    * Called when a log entry fails to apply. No later entry is applied until the engine is reopened.
-   * Ratis is unaware of the failure, so the host must stop the division.
+   * Ratis is unaware of the failure, so the implementation must stop the local Raft member.
    */
   void applyFailed(TermIndex position, Throwable cause);
 
@@ -101,6 +101,6 @@ public interface StateMachineHost {
    */
   void logFailed(Throwable cause);
 
-  /** Called when Ratis closes the division on its own initiative. */
+  /** Called when Ratis shuts down the local Raft member (its "division") without being asked to. */
   void divisionClosed();
 }

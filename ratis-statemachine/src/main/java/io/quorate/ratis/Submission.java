@@ -60,8 +60,8 @@ public final class Submission implements Message {
   }
 
   /**
-   * Saves the transaction context, whose log index future Ratis completes just before it appends
-   * the entry.
+   * Saves the Ratis transaction context, through which Ratis reports the entry's log index just
+   * before it appends the entry.
    */
   void started(TransactionContext context) {
     this.context = (TransactionContextImpl) context;

@@ -1,9 +1,10 @@
 /**
- * A thin adapter that translates calls between Ratis and the engine. The engine does not depend on
- * Ratis; only this package and the server's {@code raft.ratis} package do.
+ * A thin adapter that translates calls between Apache Ratis, the Raft library, and the engine. The
+ * engine does not depend on Ratis; only this package and the server's {@code raft.ratis} package
+ * do.
  *
- * <p>Applying entries, reinitialization and term updates run on the division's Ratis updater
- * thread. All other callbacks are notifications that are forwarded to the {@link
+ * <p>Applying entries, reinitialization and term updates run on Ratis's apply thread (the state
+ * machine updater). All other callbacks are notifications that are forwarded to the {@link
  * io.quorate.ratis.StateMachineHost}, which must not block.
  */
 @NullMarked

@@ -7,9 +7,10 @@ import io.quorate.proto.v1.OperationResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorded outcome of a session's operation: either its result or a tombstone.
+ * The recorded outcome of a session's operation: either its result, or a tombstone that prevents
+ * the operation from ever being applied.
  *
- * @param index the log index at which the operation was applied or, for a tombstone, abandoned
+ * @param index the log index at which the operation was applied or the tombstone was written
  * @param result the result, or null for a tombstone
  */
 record RecordedResult(long index, @Nullable OperationResult result) {

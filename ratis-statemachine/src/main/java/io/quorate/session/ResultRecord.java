@@ -48,12 +48,18 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     return sequences.stream().mapToLong(Long::longValue).max().orElseThrow();
   }
 
-  /** Returns the size that a result occupies in a per-entry record. */
+  /**
+   * Returns how many bytes a result adds to the record that stores a session's results for one log
+   * entry.
+   */
   static int bytesOf(OperationResult result) {
     return RESULT_HEADER_BYTES + result.getSerializedSize();
   }
 
-  /** Encodes a per-entry record from results keyed by sequence number. */
+  /**
+   * Encodes all results that one log entry produced for a session, keyed by sequence number, as one
+   * record.
+   */
   static Bytes encode(long acknowledged, Map<Long, OperationResult> results) {
     int size = ACKNOWLEDGED_BYTES;
     for (OperationResult result : results.values()) {
@@ -79,7 +85,7 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     }
   }
 
-  /** Encodes a per-operation record. */
+  /** Encodes the outcome of a single operation as a record of its own. */
   static Bytes encodeSingle(long acknowledged, RecordedResult recorded) {
     OperationResult result = recorded.result();
     byte[] tail = result == null ? new byte[0] : result.toByteArray();
@@ -92,12 +98,15 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
             .array());
   }
 
-  /** Describes a per-entry record whose sequence numbers are already known. */
+  /**
+   * Creates the descriptor of a record that stores one log entry's results, without parsing the
+   * record for its sequence numbers.
+   */
   static ResultRecord of(Bytes key, Bytes stored, List<Long> sequences, Hash128 hash) {
     return new ResultRecord(key, sequences, stored.size() - ACKNOWLEDGED_BYTES, hash);
   }
 
-  /** Describes a stored record in either format by parsing its sequence numbers. */
+  /** Creates the descriptor of a stored result record by parsing its sequence numbers. */
   static ResultRecord of(Bytes key, Bytes stored, Hash128 hash) {
     if (Keyspace.isSessionResult(key)) {
       return new ResultRecord(key, List.of(Keyspace.secondNumber(key)), stored.size(), hash);

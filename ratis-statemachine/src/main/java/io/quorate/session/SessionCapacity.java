@@ -1,7 +1,7 @@
 package io.quorate.session;
 
 /**
- * Describes which further puts a session is guaranteed to accept.
+ * Describes how many more puts a session is guaranteed to accept, and above which sequence number.
  *
  * @param lastSequence the highest sequence number that is recorded, abandoned or acknowledged
  * @param puts a lower bound on how many more put results, without previous values, the session can

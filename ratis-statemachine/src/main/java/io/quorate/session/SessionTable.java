@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * <p>If a batch fails to be written, replace this instance with a new one. Not thread-safe.
  */
 public final class SessionTable {
-  /** The number of acknowledged results after which an operation stops deleting further records. */
+  /**
+   * Limits cleanup work: an operation stops deleting its session's acknowledged results once it has
+   * deleted this many.
+   */
   private static final int MAX_DROPPED_PER_OPERATION = 256;
 
   /** An upper bound on the stored size of a put result that has no previous value. */
@@ -84,9 +87,10 @@ public final class SessionTable {
   }
 
   /**
-   * Completes an operation that passed {@link #precheck} but was deferred, so no result is
-   * recorded. The results that the operation acknowledged are already deleted, so the acknowledged
-   * sequence number must be stored to reject their duplicates.
+   * Handles an operation that passed {@link #precheck} but was postponed to a later log entry, and
+   * so has no result yet. The precheck has already deleted the results that the client
+   * acknowledged, so this method stores the acknowledged sequence number to keep rejecting retries
+   * of those operations.
    */
   public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
@@ -129,8 +133,8 @@ public final class SessionTable {
   }
 
   /**
-   * Returns which further puts would pass {@link #precheck}, or {@link SessionCapacity#NONE} if the
-   * session is not cached or not alive. Valid only between log entries.
+   * Returns how many more puts the session is guaranteed to accept, or {@link SessionCapacity#NONE}
+   * if the session is not cached or not alive. Valid only between log entries.
    */
   public SessionCapacity capacity(long sessionId, long timeMs, SessionLimits limits) {
     Session session = cache.get(sessionId);
@@ -208,7 +212,7 @@ public final class SessionTable {
   public Result open(
       SessionOperation.Open open, long sessionId, Batch batch, SessionLimits limits) {
     if (find(sessionId, batch) != null) {
-      // The error is transient, because a retry gets a different ID.
+      // Report the ID collision as a retryable error, because a retry gets a different session ID.
       return new Result.Rejected(
           Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
     }

@@ -77,7 +77,10 @@ public final class Batch implements StateReader {
     return hasher;
   }
 
-  /** Returns the entry's budget. The batch reports its own reads and writes to it. */
+  /**
+   * Returns the work budget of the log entry. The batch charges its own reads and writes to that
+   * budget.
+   */
   public WorkBudget budget() {
     return budget;
   }

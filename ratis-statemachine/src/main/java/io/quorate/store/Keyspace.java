@@ -96,7 +96,10 @@ public final class Keyspace {
     return key('h', sessionId);
   }
 
-  /** Returns the prefix of a session's per-operation result records. */
+  /**
+   * Returns the key prefix of a session's result records that each hold a single operation's
+   * outcome.
+   */
   public static Bytes sessionResults(long sessionId) {
     return key('r', sessionId);
   }
@@ -110,7 +113,10 @@ public final class Keyspace {
     return key.array()[0] == 'r';
   }
 
-  /** Returns the prefix of a session's per-entry result records. */
+  /**
+   * Returns the key prefix of a session's result records that each hold all results of one log
+   * entry.
+   */
   public static Bytes sessionEntries(long sessionId) {
     return key('i', sessionId);
   }

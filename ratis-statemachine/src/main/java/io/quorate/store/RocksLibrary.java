@@ -30,8 +30,8 @@ public final class RocksLibrary {
   private RocksLibrary() {}
 
   /**
-   * Loads the library from next to the jar, falling back to the temporary directory. Does nothing
-   * if it is already loaded.
+   * Loads RocksDB's native library from the directory of its jar, falling back to the temporary
+   * directory. Does nothing if the library is already loaded.
    */
   static synchronized void load() {
     if (!loaded && !tryLoadNextToJar()) {
@@ -106,8 +106,9 @@ public final class RocksLibrary {
     }
 
     /**
-     * Tries to load the copy next to the jar, and returns whether that succeeded. Only the file
-     * size is checked, because the copy is as trustworthy as the jar, which is not verified either.
+     * Tries to load the copy of the native library that is next to RocksDB's jar, and returns
+     * whether that succeeded. Only the file size is checked, because the copy is as trustworthy as
+     * the jar, which is not verified either.
      */
     boolean tryLoadNextToJar() throws IOException {
       Path versionDirectory = directoryNextToJar().resolve(version());

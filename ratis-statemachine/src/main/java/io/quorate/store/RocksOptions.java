@@ -46,7 +46,8 @@ final class RocksOptions implements AutoCloseable {
   private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
 
   RocksOptions(StoreOptions options) {
-    // Lock-free, unlike the LRU cache, in which reads spent one seventh of their time.
+    // HyperClockCache is lock-free. With the LRU block cache, reads spent one seventh of their
+    // time in the cache.
     var cache = own(new HyperClockCache(options.blockCacheBytes(), 0, -1, false));
     var bloom = own(new BloomFilter(10));
     table =
@@ -72,7 +73,8 @@ final class RocksOptions implements AutoCloseable {
                 .setParanoidChecks(true)
                 .setWriteBufferManager(buffers)
                 .setMaxOpenFiles(options.maxOpenFiles())
-                // The default is 16, and all of them start even to open a single table.
+                // By default, RocksDB starts 16 file-opening threads even to open a single SST
+                // file.
                 .setMaxFileOpeningThreads(FILE_OPENING_THREADS)
                 .setMaxBackgroundJobs(options.backgroundJobs())
                 // Sync files incrementally, so that the next fsync of the Raft log does not
@@ -84,7 +86,8 @@ final class RocksOptions implements AutoCloseable {
                 .setMaxManifestFileSize(16 << 20)
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
-                // Preallocated space counts as used, which matters on a small disk.
+                // Disable preallocation, because preallocated space counts as used, which matters
+                // on a small disk.
                 .setAllowFAllocate(false)
                 // Unflushed writes are replayed from the Raft log, so prefer a fast shutdown.
                 .setAvoidFlushDuringShutdown(true));
@@ -97,7 +100,8 @@ final class RocksOptions implements AutoCloseable {
       ColumnFamilyOptions family =
           family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4);
       if (columnFamily == ColumnFamily.CHANGE) {
-        // Change log files are dropped as flushed, and fill their size limit either way.
+        // Do not compress the change log. Its files are deleted without being rewritten, and it
+        // grows to its size limit with or without compression.
         family.setCompressionType(CompressionType.NO_COMPRESSION);
       } else {
         // Newly flushed files are compacted soon, so compressing them would be wasted work.
@@ -114,8 +118,9 @@ final class RocksOptions implements AutoCloseable {
         ColumnFamilyOptions.getColumnFamilyOptionsFromProps(DELAYED_BOTTOMMOST_COMPACTION)
             .setWriteBufferSize(writeBufferBytes)
             .setMaxWriteBufferNumber(3)
-            // Twice the default, which halves the number of level 0 compactions and reduces
-            // background work by a quarter. Bloom filters let reads skip most of these files.
+            // Compact level 0 at 8 files, twice the default. This halves the number of level 0
+            // compactions and reduces background work by a quarter. Bloom filters let reads skip
+            // most of the extra files.
             .setLevel0FileNumCompactionTrigger(8)
             .setTableFormatConfig(table)
             .setLevelCompactionDynamicLevelBytes(true)

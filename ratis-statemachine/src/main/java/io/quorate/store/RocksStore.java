@@ -170,7 +170,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       options
           .db()
           .setCreateIfMissing(create)
-          .setCreateMissingColumnFamilies(mode != Mode.READ) // older formats had fewer
+          .setCreateMissingColumnFamilies(mode != Mode.READ) // old formats lack some
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
       descriptors.add(
@@ -189,8 +189,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
       ColumnFamilyHandle defaultFamily = opened.next();
-      for (ColumnFamily columnFamily :
-          ColumnFamily.values()) { // missing ones map to the empty default family
+      for (ColumnFamily columnFamily : ColumnFamily.values()) { // a missing family reads as empty
         families.put(columnFamily, existing.contains(columnFamily) ? opened.next() : defaultFamily);
       }
       return new RocksStore(directory, options, db, defaultFamily, families);
@@ -306,7 +305,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
               if (found != null) {
                 return found.value();
               }
-            } else { // rarely read, and appends are not indexed
+            } else { // rare read; appended keys are not in the buffer's index
               drainWriteBuffer(database);
             }
           }
@@ -446,7 +445,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
               try {
                 write(database);
               } finally {
-                writeBuffer.clear(); // a failure is reported to the caller
+                writeBuffer.clear(); // the caller sees any write failure
               }
               writeThrough = false;
             }
@@ -465,7 +464,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         try {
           write(database);
         } catch (RocksDBException e) {
-          writeThrough = true; // so that the next apply sees the failure
+          writeThrough = true; // make the next write hit this error too
           throw e;
         }
         writeBuffer.clear();
@@ -564,7 +563,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
       throws RocksDBException {
     var levels = database.getColumnFamilyMetaData(family).levels();
     long totalBytes = levels.stream().mapToLong(LevelMetaData::size).sum();
-    // RocksDB keeps at most 10% of the data above the last level, and compacts all of level 0.
+    // Estimate the compaction backlog as all of level 0 plus RocksDB's pending bytes. RocksDB
+    // keeps at most 10% of the data above the last level.
     long pendingBytes =
         levels.getFirst().size()
             + database.getLongProperty(family, "rocksdb.estimate-pending-compaction-bytes");

@@ -82,14 +82,17 @@ final class SpaceReclaimer {
     split.files.forEach(piece -> reclaim(split.level, List.of(piece), false));
   }
 
-  /** The files produced by a split, which are compacted next. */
+  /**
+   * The smaller SST files that a large file was split into, so that each can be compacted with
+   * little free disk space.
+   */
   private record SplitFiles(int level, List<String> files) {
     static final SplitFiles NONE = new SplitFiles(0, List.of());
   }
 
   private SplitFiles compactOrSplit(RocksDB db, int level, List<String> files, boolean maySplit)
       throws RocksDBException {
-    long spareBytes = spare.getAsLong(); // hard links can keep old files on disk
+    long spareBytes = spare.getAsLong(); // reread: hard links may keep old files
     if (spareBytes < 0) {
       return SplitFiles.NONE;
     }
@@ -165,7 +168,7 @@ final class SpaceReclaimer {
 
   /** Returns the table properties of a file, or null if compaction has just removed it. */
   private @Nullable TableProperties properties(RocksDB db, String file) throws RocksDBException {
-    if (!properties.containsKey(file)) { // the Java API cannot fetch only some
+    if (!properties.containsKey(file)) { // Java can only fetch all files' properties
       properties.clear();
       db.getPropertiesOfAllTables(family)
           .forEach((path, table) -> properties.put(name(path), table));

@@ -29,8 +29,8 @@ public final class StateDirectory {
   }
 
   /**
-   * Opens the current generation and removes all others. Creates an empty generation if there is
-   * none.
+   * Opens the current generation (copy of the database) and deletes all others. Creates an empty
+   * database if there is none.
    */
   public RocksStore open(StoreOptions options) {
     try {
@@ -51,9 +51,8 @@ public final class StateDirectory {
   }
 
   /**
-   * Creates an empty generation directly under its final name, because an open database cannot be
-   * renamed. A marker file with the temporary name flags the generation as incomplete until it is
-   * ready.
+   * Creates an empty database directly in its final directory, because an open database cannot be
+   * renamed. Until the database is ready, a marker file flags it as incomplete.
    */
   private RocksStore create(String generation, StoreOptions options) throws IOException {
     Path generationDirectory = directory.resolve(generation);
@@ -62,7 +61,8 @@ public final class StateDirectory {
     DurableFiles.replace(unfinished(generation), new byte[0]);
     RocksStore store = RocksStore.create(generationDirectory, options);
     try {
-      // The files are already durable. Opening them here would release RocksDB's file lock.
+      // Fsync only the directory. The database files are already durable, and opening them here
+      // would release RocksDB's file lock.
       DurableFiles.sync(generationDirectory);
       activate(generation);
       return store;
@@ -72,7 +72,7 @@ public final class StateDirectory {
     }
   }
 
-  /** Makes the given generation the current one, and removes all others. */
+  /** Makes the given generation (copy of the database) the current one, and deletes all others. */
   private void activate(String generation) throws IOException {
     DurableFiles.replace(
         directory.resolve(CURRENT), (generation + "\n").getBytes(StandardCharsets.UTF_8));
@@ -88,9 +88,9 @@ public final class StateDirectory {
   }
 
   /**
-   * Installs a checkpoint as the current generation, which takes effect at the next {@link #open}.
-   * An open database is not affected, and must be closed and reopened. The checkpoint directory is
-   * not modified. Files are hard-linked where the file system allows, and copied otherwise.
+   * Installs a checkpoint as the current database, which takes effect at the next {@link #open}. An
+   * open database is not affected, and must be closed and reopened. The checkpoint directory is not
+   * modified. Files are hard-linked where the file system allows, and copied otherwise.
    *
    * @throws CorruptStateException if a file does not match the manifest, in which case the state is
    *     unchanged
@@ -113,7 +113,7 @@ public final class StateDirectory {
         });
   }
 
-  /** Links or copies a checkpoint file into a new generation. */
+  /** Links or copies a checkpoint file into the directory of a new database. */
   private interface FileInstaller {
     void install(Checkpoint.CheckpointFile file, Path to) throws IOException;
   }
@@ -140,10 +140,7 @@ public final class StateDirectory {
     }
   }
 
-  /**
-   * Durably marks the current generation as unusable. The mark applies until another generation
-   * replaces it.
-   */
+  /** Durably marks the current database as unusable, until another copy replaces it. */
   public void markUnusable(String reason) throws IOException {
     DurableFiles.replace(
         directory.resolve(current()).resolve(UNUSABLE_MARKER),
@@ -151,7 +148,7 @@ public final class StateDirectory {
   }
 
   /**
-   * Returns the reason why the current generation was marked as unusable, or empty if it is usable.
+   * Returns the reason why the current database was marked as unusable, or empty if it is usable.
    */
   public Optional<String> unusableReason() throws IOException {
     Path marker = directory.resolve(current()).resolve(UNUSABLE_MARKER);
@@ -159,7 +156,7 @@ public final class StateDirectory {
   }
 
   /**
-   * Copies the current generation, which must not be open, into a new state directory. Files are
+   * Copies the current database, which must not be open, into a new state directory. Files are
    * hard-linked where the file system allows.
    */
   public void copyTo(Path target) throws IOException {
@@ -189,14 +186,17 @@ public final class StateDirectory {
   }
 
   /**
-   * Returns the generation number of a store, which is higher than that of any earlier state on
-   * this node.
+   * Returns the generation number of a store. The number increases each time this node's database
+   * is replaced.
    */
   public static long generation(RocksStore store) {
     return number(store.directory().getFileName().toString());
   }
 
-  /** Returns the name of the current generation, or an empty string if there is no state yet. */
+  /**
+   * Returns the directory name of the current database, such as {@code gen-2}, or an empty string
+   * if there is none yet.
+   */
   private String current() throws IOException {
     Path pointer = directory.resolve(CURRENT);
     if (Files.exists(pointer)) {
@@ -215,11 +215,15 @@ public final class StateDirectory {
       throw new CorruptStateException(
           pointer + " is missing, and there is more than one generation: " + finished);
     }
-    // A single complete generation must be the current one.
+    // The CURRENT file is missing, so the only complete database, if there is one, must be the
+    // current one.
     return finished.isEmpty() ? "" : finished.getFirst();
   }
 
-  /** Returns the names of all generations, including incomplete ones. */
+  /**
+   * Returns the directory names of all generations (copies of the database), including incomplete
+   * ones.
+   */
   private List<String> generations() throws IOException {
     var names = new ArrayList<String>();
     try (var entries = Files.list(directory)) {
@@ -234,7 +238,8 @@ public final class StateDirectory {
   }
 
   /**
-   * Returns the generation number in a name, or 0 if it is not the name of a complete generation.
+   * Returns N for a database directory named {@code gen-N}, or 0 for any other name, including that
+   * of an incomplete database.
    */
   private static long number(String name) {
     return name.matches("gen-[1-9][0-9]{0,17}")
@@ -242,7 +247,7 @@ public final class StateDirectory {
         : 0;
   }
 
-  /** Deletes a state directory, including all its generations. */
+  /** Deletes a state directory, including every copy of the database in it. */
   public static void delete(Path directory) {
     try {
       DurableFiles.deleteTree(directory);

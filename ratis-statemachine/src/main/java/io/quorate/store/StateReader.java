@@ -57,7 +57,10 @@ public interface StateReader {
    * A record's value, which is copied only on demand. Valid only during the call to the visitor.
    */
   interface Value {
-    /** Returns the size in bytes. The store does so without copying the value. */
+    /**
+     * Returns the size of the value in bytes. The RocksDB implementation does not copy the value to
+     * determine it.
+     */
     default int size() {
       return bytes().size();
     }

@@ -35,7 +35,8 @@ final class UncachedCopy {
         FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, direct())) {
       return copy(from, target);
     } catch (IOException | UnsupportedOperationException e) {
-      // File systems reject direct I/O in many ways. Any other error recurs in the plain copy.
+      // Fall back to a plain copy on any error, because file systems reject direct I/O in many
+      // different ways. An unrelated error will occur again there.
       Files.deleteIfExists(to);
       Files.copy(from, to);
       return Checkpoint.crc32c(to);

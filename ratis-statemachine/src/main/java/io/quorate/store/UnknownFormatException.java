@@ -12,7 +12,7 @@ public final class UnknownFormatException extends StorageException {
         source
             + " has format "
             + found
-            + "; this version knows formats up to "
+            + ", but this version supports formats up to "
             + supported
             + ": run a newer version of Quorate");
   }

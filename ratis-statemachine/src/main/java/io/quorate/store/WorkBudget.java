@@ -15,13 +15,20 @@ import java.util.Locale;
  * <p>Only used by the apply thread.
  */
 public final class WorkBudget {
-  /** The limit for one operation. A unit is the cost of reading or writing one small record. */
+  /**
+   * The maximum work of one operation, in units. A unit is the cost of reading or writing one small
+   * record.
+   */
   public static final int OPERATION_UNITS = 16_384;
 
-  /** An entry starts no further operation once it has used this many units. */
+  /**
+   * The work limit of a log entry, in units of one small record read or written. Once it is
+   * reached, the remaining operations are deferred to a later entry.
+   */
   public static final int ENTRY_UNITS = 6_144;
 
-  // Weights, in fractions of a unit.
+  // Costs are counted in 1/2048 of a work unit, so that the per-byte and per-value costs are
+  // integers.
   private static final long UNIT = 2048;
   private static final long BYTE_READ = 1;
   private static final long BYTE_WRITTEN = 2;
@@ -41,7 +48,10 @@ public final class WorkBudget {
   private long bytesWritten;
   private long values;
 
-  /** Enables the limits. Entries of older versions are applied without limits. */
+  /**
+   * Enables the work limits for this log entry. Entries written before the limits were introduced
+   * are applied without them.
+   */
   public void enforce() {
     enforced = true;
   }
@@ -56,38 +66,42 @@ public final class WorkBudget {
     values = 0;
   }
 
-  /** Counts one record that was read. */
+  /** Charges the budget for reading one record of the given size. */
   public void read(long bytes) {
     recordsRead++;
     bytesRead += bytes;
     used += UNIT + bytes * BYTE_READ;
   }
 
-  /** Counts one record that was written or deleted. */
+  /** Charges the budget for writing or deleting one record of the given size. */
   public void write(long bytes) {
     recordsWritten++;
     bytesWritten += bytes;
     used += UNIT + bytes * BYTE_WRITTEN;
   }
 
-  /** Counts the result of an operation, which is kept in memory and may be stored twice. */
+  /**
+   * Charges the budget for an operation's result, which is kept in memory and may be stored twice.
+   */
   public void result(long bytes) {
     used += 2 * bytes * BYTE_WRITTEN;
   }
 
-  /** Counts metadata values that were decoded or encoded. */
+  /** Charges the budget for decoding or encoding the given number of metadata values. */
   public void decode(long count) {
     values += count;
     used += count * VALUE_DECODED;
   }
 
-  /** Counts metadata values that were sorted or compared, and their total size. */
+  /**
+   * Charges the budget for sorting or comparing metadata values, by their number and total size.
+   */
   public void compare(long count, long bytes) {
     values += count;
     used += count * VALUE_COMPARED + bytes * BYTE_COMPARED;
   }
 
-  /** Counts a vector that was validated, normalized and hashed. */
+  /** Charges the budget for validating, normalizing and hashing one vector. */
   public void vector(int dimensions) {
     used += dimensions * VECTOR_COMPONENT;
   }

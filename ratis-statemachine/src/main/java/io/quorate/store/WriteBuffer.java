@@ -208,7 +208,8 @@ final class WriteBuffer {
       sortKeys[i] = sortKey(latestWrites[i], numberBits) | i;
     }
     Arrays.sort(sortKeys);
-    // Appends go first, because a later entry may have deleted an appended record.
+    // Write the appended (unindexed) records first, because a later log entry may have deleted one
+    // of them.
     long[] handles = Arrays.copyOf(appended, appendCount + keyCount);
     for (int i = 0; i < keyCount; i++) {
       handles[appendCount + i] = latestWrites[(int) (sortKeys[i] & ((1L << numberBits) - 1))];

@@ -145,7 +145,10 @@ class ChangeLogTest extends EngineFixture {
     assertEquals(List.of(), counters(12, 1000));
   }
 
-  /** Uses an older entry version, because the work budget would defer some of the commands. */
+  /**
+   * Applies the commands in an entry whose version predates the work budget, which would otherwise
+   * defer some of them.
+   */
   private void applyWithoutWorkBudget(List<ProposedCommand> commands) {
     var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);
     var _ = driver.engine.apply(1, ++driver.index, entry);
@@ -203,8 +206,8 @@ class ChangeLogTest extends EngineFixture {
   }
 
   /**
-   * Covers trimmed files in level 0, where RocksDB leaves up to seven files when there are no
-   * further writes.
+   * Checks that compaction frees trimmed change log files that are still in level 0, where RocksDB
+   * leaves up to seven files once writes stop.
    */
   @Test
   void compactionReclaimsTrimmedChangesImmediately() {

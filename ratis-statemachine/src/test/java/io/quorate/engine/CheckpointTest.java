@@ -54,7 +54,8 @@ class CheckpointTest {
         assertTrue(view.scrub().isClean());
         assertFalse(
             Files.exists(directory.resolve("target/gen-1")), "the old generation is deleted");
-        // Applying the next entry gives the same digest as on the source.
+        // After applying the next entry, the engine restored from the checkpoint must have the
+        // same digest as the source engine.
         engine.apply(1, created.applied().index() + 1, laterWrite(source));
         assertEquals(source.engine.digest(), engine.digest());
       }

@@ -191,7 +191,8 @@ final class Model {
       }
       case SessionOperation.Resolve resolve -> resolve(resolve, proposed);
       case Command.ExpireLeases expire -> expireLeases(expire.limit());
-      // It is not observable whether an expired session is still stored.
+      // The model ignores this command, because clients cannot observe whether an expired session
+      // is still stored.
       case Command.ExpireSessions expire -> new Result.Done();
       default -> new Result.Done();
     };

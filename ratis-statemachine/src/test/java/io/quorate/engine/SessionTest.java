@@ -102,7 +102,8 @@ class SessionTest extends EngineFixture {
       assertTrue(view.recordedResult(session, 5).isPresent());
     }
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 4, 0, PUT).result()));
-    // The acknowledgment outlives the record that carried it, and survives a restart.
+    // The session must remember the acknowledged sequence number after the result record that
+    // stored it is deleted, and across a restart.
     driver.run(session, 7, 6, PUT);
     driver.engine.flush();
     driver.close();

@@ -69,7 +69,10 @@ class ViewTest {
     }
   }
 
-  /** Uses more keys than fit in one batched lookup, and some of them are already cached. */
+  /**
+   * Checks a multi-key read that needs several batched lookups and in which some keys are already
+   * cached.
+   */
   @Test
   void readsAHundredKeysInOneCall() {
     try (var driver = new Driver(directory)) {
@@ -190,7 +193,7 @@ class ViewTest {
         running.countDown();
       }
     } catch (StateReplacedException expected) {
-      // Expected: closing causes an exception rather than a crash.
+      // This is expected: a read that races with close must throw instead of crashing the JVM.
     } catch (Throwable e) {
       failure.set(e);
     }

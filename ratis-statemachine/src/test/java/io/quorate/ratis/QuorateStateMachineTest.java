@@ -56,7 +56,10 @@ class QuorateStateMachineTest {
     machine.close();
   }
 
-  /** Ratis would continue with the next entry, silently skipping the one that failed. */
+  /**
+   * The state machine must stop by itself after a failed entry, because Ratis would silently skip
+   * that entry and apply the next one.
+   */
   @Test
   void stopsApplyingAfterAnEntryFails() throws IOException {
     var host = new Host();

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 
 class BatchIndexTest {
   /**
-   * This matters because an entry that expires a thousand leases scans once for the keys of each
-   * lease.
+   * Checks that keys are not sorted again for every scan, because an entry that expires a thousand
+   * leases scans a thousand times.
    */
   @Test
   void reusesTheSortedViewWhenKeysAreAddedBetweenScans() {

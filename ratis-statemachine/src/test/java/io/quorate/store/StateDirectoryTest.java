@@ -117,7 +117,10 @@ class StateDirectoryTest {
     writeFormat(Keyspace.FORMAT + 1);
     var error = assertThrows(UnknownFormatException.class, this::read);
     String expected =
-        "format " + (Keyspace.FORMAT + 1) + "; this version knows formats up to " + Keyspace.FORMAT;
+        "format "
+            + (Keyspace.FORMAT + 1)
+            + ", but this version supports formats up to "
+            + Keyspace.FORMAT;
     assertTrue(error.toString().contains(expected), error.toString());
   }
 
@@ -125,7 +128,8 @@ class StateDirectoryTest {
   void upgradesAnOlderFormatBeforeWriting() {
     writeFormat(1);
     new StateDirectory(stateDirectory).open(StoreOptions.SMALL).close();
-    // Closing discards unflushed writes, so this shows that the new version was flushed.
+    // Closing discards unflushed writes, so finding the new format version after reopening proves
+    // that it was flushed.
     try (RocksStore store = RocksStore.openReadOnly(stateDirectory.resolve("gen-1"))) {
       assertEquals(format(Keyspace.FORMAT), store.get(ColumnFamily.META, Keyspace.FORMAT_KEY));
     }

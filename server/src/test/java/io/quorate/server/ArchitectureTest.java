@@ -29,11 +29,12 @@ class ArchitectureTest {
 
   private static final String SERVER = "io.quorate.server";
 
-  /** The areas that every other area may use. */
+  /** The server packages that all other server packages may depend on. */
   private static final List<String> FOUNDATION = List.of("api", "concurrent", "config");
 
   /**
-   * A part of the server, and the other areas that it may use in addition to the foundation.
+   * A group of server packages, and the other groups that it may depend on in addition to {@link
+   * #FOUNDATION}.
    *
    * @param packages the area's packages below {@link #SERVER}, in ArchUnit's pattern syntax
    */
@@ -47,7 +48,10 @@ class ArchitectureTest {
     }
   }
 
-  /** The areas from the bottom up. Only the peer transport uses areas that are listed after it. */
+  /**
+   * The server's package groups, from the lowest layer to the highest. Only the peer transport
+   * depends on groups that are listed after it.
+   */
   private static final List<Area> AREAS =
       List.of(
           new Area("api", "api", ""),

@@ -151,7 +151,10 @@ class FatalErrorTest {
     }
   }
 
-  /** By default, Awaitility replaces the JVM's uncaught exception handler. */
+  /**
+   * Returns an Awaitility condition factory that leaves the JVM's uncaught exception handler in
+   * place. By default, Awaitility would replace it.
+   */
   private static ConditionFactory await() {
     return Awaitility.await().dontCatchUncaughtExceptions().atMost(Duration.ofSeconds(60));
   }

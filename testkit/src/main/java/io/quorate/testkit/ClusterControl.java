@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Inspects a test cluster and injects faults into it. The operations correspond to those of the
- * {@code quorate} command and its drills. Declare a parameter of this type in a class annotated
- * with {@link QuorateCluster} to obtain an instance:
+ * {@code quorate} command, including the fault injection of {@code quorate drill}. Declare a
+ * parameter of this type in a class annotated with {@link QuorateCluster} to obtain an instance:
  *
  * {@snippet :
  * @Test
@@ -484,7 +484,7 @@ public final class ClusterControl {
       var all = new ArrayList<>(others);
       all.add(node);
       for (var each : all) {
-        // A node's connections are looked up through its process.
+        // Each node must be running, because its network connections are looked up by process ID.
         if (NodeProcess.find(processes.node(each)).isEmpty()) {
           throw new IllegalStateException(each + " is not running and cannot be partitioned");
         }

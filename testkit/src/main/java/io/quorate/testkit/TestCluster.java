@@ -63,7 +63,7 @@ final class TestCluster implements AutoCloseable {
 
   private static Map<String, String> settings(QuorateCluster annotation) {
     var settings = new LinkedHashMap<String, String>();
-    // Tests restart nodes frequently and cannot afford the warm-up.
+    // Tests restart nodes frequently, so skip the warm-up that would slow down every start.
     settings.put("election.warm_up", "false");
     for (var pair : annotation.settings()) {
       var equals = pair.indexOf('=');

@@ -4,14 +4,14 @@ import io.quorate.bench.turns.RowMeasurement;
 import java.util.List;
 
 /**
- * The benchmark results of HEAD and of a baseline commit. In each row, the first list of rounds
- * belongs to HEAD.
+ * The benchmark results of HEAD and of a baseline commit. Each row is one benchmark case, and holds
+ * HEAD's measurements first and the baseline's second.
  *
  * @param commit the short hash of the baseline commit
- * @param threshold the regression threshold in percent, above which a row fails
+ * @param threshold the percentage by which HEAD may be worse before a row counts as a regression
  */
 record Comparison(String commit, double threshold, List<RowMeasurement> rows) {
-  /** The exit code of {@code bench/compare} if no row regressed. */
+  /** The exit code of {@code bench/compare} if no benchmark case regressed. */
   static final int EXIT_PASSED = 0;
 
   static final int EXIT_REGRESSED = 1;
@@ -26,15 +26,15 @@ record Comparison(String commit, double threshold, List<RowMeasurement> rows) {
   }
 
   /**
-   * Returns the exit code. A measured regression takes precedence over rows that could not be
-   * measured.
+   * Returns the exit code of {@code bench/compare}. A regression takes precedence over benchmark
+   * cases that could not be measured.
    */
   int exitCode() {
     if (anyVerdict(Verdict.Regressed.class)) return EXIT_REGRESSED;
     return isPartial() ? EXIT_NOT_MEASURED : EXIT_PASSED;
   }
 
-  /** Returns whether any row could not be measured completely. */
+  /** Returns whether any benchmark case could not be measured completely. */
   boolean isPartial() {
     return anyVerdict(Verdict.NotMeasured.class);
   }

@@ -116,8 +116,8 @@ final class ComparisonText {
   }
 
   /**
-   * Returns the first line of a failure. The remaining lines are log output that was already
-   * printed.
+   * Returns the first line of a failure message. The remaining lines quote node logs that were
+   * already printed.
    */
   private static String firstLine(String reason) {
     return reason.lines().findFirst().orElse("");

@@ -19,15 +19,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs this tree's load generator in a child process that uses the client library of the build
- * under test.
+ * Runs the current source tree's load generator in a child process, against the client library of
+ * the Quorate build being measured.
  */
 public final class Generator implements AutoCloseable {
   private final Process process;
   private final ObjectOutputStream tasks;
   private final ObjectInputStream responses;
 
-  /** A request to measure one round of a row, or to preload all keys if {@code seconds} is 0. */
+  /**
+   * A request to the child process to measure one round of a benchmark case, or to preload all keys
+   * if {@code seconds} is 0.
+   */
   private record Task(Row row, int number, int seconds, List<Long> nodes, List<Long> waiting)
       implements Serializable {
     @Nullable Round run(List<String> endpoints) throws IOException, InterruptedException {
@@ -61,7 +64,7 @@ public final class Generator implements AutoCloseable {
     command.addAll(endpoints);
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     tasks = new ObjectOutputStream(process.getOutputStream());
-    tasks.flush(); // each process blocks on the other's stream header
+    tasks.flush(); // the child blocks until it has read the stream header
     responses = new ObjectInputStream(process.getInputStream());
   }
 

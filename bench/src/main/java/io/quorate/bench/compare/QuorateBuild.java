@@ -44,8 +44,8 @@ final class QuorateBuild implements Store {
   private List<Node> nodes = List.of();
 
   /**
-   * The cluster's directory. It is set before the start, because a failed {@code up} can leave
-   * nodes running.
+   * The cluster's directory. It is set before the cluster starts, so that nodes left running by a
+   * failed {@code quorate up} can still be stopped.
    */
   private volatile @Nullable Path directory;
 

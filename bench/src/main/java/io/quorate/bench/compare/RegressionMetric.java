@@ -41,7 +41,8 @@ enum RegressionMetric {
   abstract double of(Round round);
 
   /**
-   * Returns how much worse HEAD's median is, in percent. The result is negative if HEAD is better.
+   * Returns by how many percent HEAD's median is worse than the baseline's. The result is negative
+   * if HEAD is better.
    */
   abstract double percentWorse(double head, double commit);
 
@@ -53,7 +54,10 @@ enum RegressionMetric {
     return percentWorse(spread(head).median(), spread(commit).median());
   }
 
-  /** Returns whether the ranges of the two sets of rounds do not overlap. */
+  /**
+   * Returns whether this metric's range (minimum to maximum) over HEAD's rounds is disjoint from
+   * its range over the baseline's rounds.
+   */
   boolean rangesAreDisjoint(List<Round> head, List<Round> commit) {
     return !spread(head).overlaps(spread(commit));
   }

@@ -4,14 +4,14 @@ import io.quorate.bench.turns.RowMeasurement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The result of comparing one row between HEAD and the baseline. */
+/** The result of comparing HEAD with the baseline commit on one benchmark case. */
 sealed interface Verdict {
   /** No metric is worse by more than the regression threshold. */
   record Passed() implements Verdict {}
 
   /**
-   * A median is worse by more than the threshold, but the ranges overlap, so the difference may be
-   * noise.
+   * HEAD's median is worse than the baseline's by more than the threshold, but their min-max ranges
+   * overlap, so the difference may be noise.
    *
    * @param details one sentence for each affected metric
    */
@@ -22,7 +22,8 @@ sealed interface Verdict {
   }
 
   /**
-   * A median is worse by more than the threshold, and the ranges do not overlap.
+   * HEAD's median is worse than the baseline's by more than the threshold, and their min-max ranges
+   * do not overlap.
    *
    * @param details one sentence for each affected metric
    */
@@ -32,11 +33,12 @@ sealed interface Verdict {
     }
   }
 
-  /** The row failed before all of its rounds were measured. */
+  /** The benchmark case failed before all of its rounds were measured. */
   record NotMeasured(String details) implements Verdict {}
 
   /**
-   * Returns the verdict for a row whose first list of rounds belongs to HEAD.
+   * Returns the verdict for one benchmark case. The measurement must hold HEAD's rounds first and
+   * the baseline's second.
    *
    * @param threshold the regression threshold in percent
    */

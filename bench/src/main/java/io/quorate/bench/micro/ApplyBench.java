@@ -42,8 +42,9 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 @Fork(2)
 public class ApplyBench {
   /**
-   * The number of changes to retain. The server's default is one million. This smaller value keeps
-   * the change log full and constantly trimmed from the start, as on a long-running node.
+   * The number of records that the change log retains. The server's default is one million. This
+   * smaller value keeps the change log full and constantly trimmed from the start, as on a
+   * long-running node.
    */
   @Param("100000")
   public long changes;

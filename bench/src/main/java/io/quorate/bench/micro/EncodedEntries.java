@@ -25,7 +25,8 @@ final class EncodedEntries {
     private final byte[] bytes;
 
     /**
-     * The offset of each operation's sequence number. The acknowledged sequence number follows it.
+     * The byte offset of each operation's sequence number in its encoded entry. The highest
+     * sequence number that the client has acknowledged is encoded right after it.
      */
     private final int[] offsets;
 

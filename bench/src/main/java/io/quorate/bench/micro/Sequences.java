@@ -1,8 +1,8 @@
 package io.quorate.bench.micro;
 
 /**
- * Generates the sequence numbers of a busy client that has two entries in flight. Each operation
- * therefore acknowledges the entry before the previous one.
+ * Generates the request sequence numbers of a busy client that always has two log entries in
+ * flight. The operations in entry N therefore acknowledge the responses up to entry N - 2.
  */
 final class Sequences {
   /** The first sequence number. All numbers from here to 2^35 are encoded in five bytes. */

@@ -161,7 +161,10 @@ public final class WorstEntries {
             : result.getClass().getSimpleName());
   }
 
-  /** Applies a command without a budget. */
+  /**
+   * Applies a setup command. Uses an older log entry version, which has no limit on the work done
+   * per entry.
+   */
   private void store(Command command) {
     var _ = engine.apply(1, ++index, entry(Entry.TEXT_FIELDS, command));
   }

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The command-line options of {@code bench/peers}.
  *
  * @param modes the replication modes to benchmark, in order
- * @param warmUp the seconds of warm-up load before a store's first put row and before its first get
- *     row
+ * @param warmUp the warm-up time in seconds, applied to each store once for puts and once for gets
  * @param compilers the JIT compilers that the Quorate nodes use
  * @param json the output file for the results of all rounds, or null for none
  */

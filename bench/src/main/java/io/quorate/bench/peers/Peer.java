@@ -23,11 +23,12 @@ public interface Peer extends Store {
   }
 
   /**
-   * Describes how the store performs the row's operation, or returns empty if it has no equivalent.
+   * Describes how this store performs the operation of a benchmark case, or returns empty if the
+   * store has no equivalent operation.
    */
   Optional<String> meaning(Row row);
 
-  /** Opens the clients for a row. */
+  /** Opens the clients that the given benchmark case needs. */
   Clients clients(Row row) throws IOException, InterruptedException;
 
   @Override

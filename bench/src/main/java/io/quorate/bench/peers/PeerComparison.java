@@ -26,7 +26,10 @@ final class PeerComparison implements AutoCloseable {
   private final Map<String, String> versions;
   private boolean started;
 
-  /** The runner used for the previous store, which tracks whether Quorate is warmed up. */
+  /**
+   * The runner from the comparison with the previous store. It remembers whether Quorate is already
+   * warmed up.
+   */
   private @Nullable AlternatingRunner previousRunner;
 
   /** Creates a comparison that records the version of each started store in {@code versions}. */
@@ -38,8 +41,8 @@ final class PeerComparison implements AutoCloseable {
   }
 
   /**
-   * Measures all selected rows against {@code peer}. The stores keep their data in {@code
-   * directory}.
+   * Runs all selected benchmark cases on Quorate and on {@code peer}. Both stores keep their data
+   * in {@code directory}.
    */
   List<Result> compare(Peer peer, Path directory) throws IOException, InterruptedException {
     // Some libraries load classes through the context class loader, which their threads inherit.
@@ -73,7 +76,9 @@ final class PeerComparison implements AutoCloseable {
     versions.put(store.name(), store.version());
   }
 
-  /** Prints a prominent warning and returns a failed result for every row of the store. */
+  /**
+   * Prints a prominent warning and returns a failed result for each of the store's benchmark cases.
+   */
   static List<Result> failed(Options options, ReplicationMode mode, String peer, String reason) {
     ProgressLog.warn("SKIPPING %s: %s", peer, reason);
     return options.rows().stream().<Result>map(row -> new Failed(peer, mode, row, reason)).toList();

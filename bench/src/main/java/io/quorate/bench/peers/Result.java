@@ -5,7 +5,7 @@ import io.quorate.bench.turns.Row;
 import io.quorate.server.config.ReplicationMode;
 import java.util.List;
 
-/** The result of comparing Quorate with one other store on one row. */
+/** The result of comparing Quorate with one other store on one benchmark case. */
 sealed interface Result {
   String peer();
 
@@ -15,9 +15,9 @@ sealed interface Result {
   Row row();
 
   /**
-   * A row that was measured on both stores.
+   * A benchmark case that was measured on both stores.
    *
-   * @param meaning a description of how the other store performs the row's operation
+   * @param meaning a description of how the other store performs the operation
    * @param elections the increase in Quorate's term during the measurement, including the warm-up
    */
   record Compared(
@@ -35,9 +35,12 @@ sealed interface Result {
     }
   }
 
-  /** A row or mode for which the other store has no equivalent. */
+  /** A benchmark case or replication mode for which the other store has no equivalent. */
   record NotOffered(String peer, ReplicationMode mode, Row row) implements Result {}
 
-  /** A row that was not measured because the other store was unavailable or either store failed. */
+  /**
+   * A benchmark case that was not measured because the other store was unavailable or either store
+   * failed.
+   */
   record Failed(String peer, ReplicationMode mode, Row row, String reason) implements Result {}
 }

@@ -94,8 +94,8 @@ final class ResultText {
   }
 
   /**
-   * Appends Quorate's median latency in each replication mode, relative to the row's first mode.
-   * This shows the cost of waiting for more members.
+   * Appends Quorate's median latency in each replication mode, relative to the first mode measured
+   * for the same benchmark case. This shows the cost of waiting for more replicas.
    */
   private static void latencies(List<Result> results, StringBuilder text) {
     var rows =

@@ -12,8 +12,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
 /**
- * The server processes of another store, which are killed when this object is closed. A {@link
- * Peer} extends this class to inherit its process handling. Not thread-safe.
+ * Manages the server processes of a store that Quorate is compared with, and kills them on close.
+ * {@link Peer} implementations extend this class. Not thread-safe.
  */
 public class Servers implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);

@@ -137,12 +137,12 @@ final class ArcadeVectors implements VectorStore {
       }
       call("batch/b", lines.toString(), "application/x-ndjson");
     }
-    index("Loaded"); // created last, or the first search would wait for the whole graph
+    index("Loaded"); // build the index last, or the first search would wait for it
   }
 
   /**
-   * Selects the smallest number of search candidates that nearly reaches the target recall, or
-   * beyond which recall hardly improves.
+   * Tunes the number of candidates per search so that ArcadeDB's recall is comparable with
+   * Quorate's. Raises the number until the recall nearly reaches the target or stops improving.
    */
   void matchRecall(Corpus corpus, double targetRecall) throws Exception {
     var reached = 0.0;

@@ -7,8 +7,8 @@ import io.quorate.server.storage.state.StateAccess;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Exposes an engine that receives no further writes as a {@link StateAccess}. Waiting for an index
- * therefore never blocks.
+ * Exposes an engine that receives no further writes as a {@link StateAccess}. Waiting for a log
+ * index to be applied therefore never blocks.
  */
 public record EngineReplica(Engine engine) implements StateAccess {
   @Override

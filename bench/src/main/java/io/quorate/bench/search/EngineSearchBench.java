@@ -59,7 +59,8 @@ final class EngineSearchBench {
   }
 
   /**
-   * Measures and prints both search times, and returns whether the engine meets the target ratio.
+   * Measures and prints the search time of Quorate's engine and of plain Lucene, and returns
+   * whether the engine meets the target ratio.
    */
   boolean run() throws Exception {
     var vectors = corpus.vectors;

@@ -40,7 +40,7 @@ final class GaussianMixture {
   List<float[]> next(int count) {
     var vectors = new ArrayList<float[]>();
     for (var i = 0; i < count; i++) {
-      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1; // Zipf
+      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1; // Zipf distribution
       var vector = draw(NOISE);
       add(vector, centers[cluster], 1);
       for (var direction : directions[cluster]) {

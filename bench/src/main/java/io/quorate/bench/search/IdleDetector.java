@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects from CPU usage when background indexing has finished, including merges and the check for
- * isolated vectors.
+ * Detects from a store's CPU usage when it has finished all background work on its vector index,
+ * including segment merges and the check for vectors that graph searches cannot reach.
  */
 final class IdleDetector {
   /** The sampling window. It is longer than the pause between two indexing steps. */

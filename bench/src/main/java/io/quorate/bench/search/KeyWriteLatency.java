@@ -12,7 +12,10 @@ import java.util.stream.LongStream;
  * milliseconds.
  */
 final class KeyWriteLatency {
-  /** The maximum factor by which the p99 latency of the key writes may grow. */
+  /**
+   * The maximum factor by which vector operations may increase the p99 latency of key-value writes
+   * over the baseline.
+   */
   private static final double MAX_SLOWDOWN = 2;
 
   private static final Duration PAUSE = Duration.ofMillis(10);
@@ -35,16 +38,17 @@ final class KeyWriteLatency {
   }
 
   /**
-   * Returns whether the p99 latency while {@code task} runs is within the limit, relative to an
-   * idle cluster.
+   * Returns whether the p99 latency of key-value writes while {@code task} runs is at most {@link
+   * #MAX_SLOWDOWN} times that on an idle cluster.
    */
   boolean meetsTargetWhile(String activity, Throughput.Task task) throws Exception {
     return print(p99Millis(task), "while " + activity, baselineP99, "when idle");
   }
 
   /**
-   * Returns whether the p99 latency during vector inserts is within the limit, relative to the same
-   * number of callers putting values of the same size.
+   * Returns whether the p99 latency of key-value writes during vector inserts is at most {@link
+   * #MAX_SLOWDOWN} times the baseline. The baseline is measured while the same number of callers
+   * put plain values as large as the vectors.
    */
   boolean meetsTargetDuringInserts(Throughput.Task insert, Corpus corpus) throws Exception {
     var value = new byte[Float.BYTES * corpus.dimension()];
@@ -59,7 +63,7 @@ final class KeyWriteLatency {
 
   private static boolean print(double p99, String label, double baseline, String baselineLabel) {
     System.out.printf(
-        "key writes p99 %.1f ms %s, %.1f ms %s: %.2f x, target at most %.0f x%n",
+        "key-value write p99 %.1f ms %s, %.1f ms %s: %.2f x, target at most %.0f x%n",
         p99, label, baseline, baselineLabel, p99 / baseline, MAX_SLOWDOWN);
     return p99 <= MAX_SLOWDOWN * baseline;
   }

@@ -17,8 +17,7 @@ public final class Search {
   private static final double TARGET_RECALL = 0.98;
 
   /**
-   * The target ratio of Quorate's to ArcadeDB's searches per second of server CPU time. The next
-   * constant is the target for inserts.
+   * The target for Quorate's searches per second of server CPU time, as a multiple of ArcadeDB's.
    */
   private static final double TARGET_SEARCH_RATIO = 3;
 
@@ -97,8 +96,8 @@ public final class Search {
     arcade.matchRecall(corpus, recall);
     IdleDetector.await(arcade::cpuNanos);
 
-    // Measure searches first, so that background indexing of inserted vectors is not charged to
-    // them.
+    // Measure searches before inserts, so that the CPU time for indexing the inserted vectors is
+    // not attributed to the searches.
     var queries = corpus.queries;
     compare(
         stores,

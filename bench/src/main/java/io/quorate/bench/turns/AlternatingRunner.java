@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures two running stores in alternating rounds. */
 public final class AlternatingRunner {
-  /** The maximum warm-up in seconds for a store where only the Java client needs warming up. */
+  /**
+   * The maximum warm-up time in seconds for a store whose server is not JIT-compiled, so that only
+   * its Java client needs to warm up.
+   */
   private static final int CLIENT_WARM_UP_SECONDS = 45;
 
   private final Store first;
@@ -23,10 +26,10 @@ public final class AlternatingRunner {
   /**
    * The number and duration of the measurements.
    *
-   * @param rounds the number of rounds per row and store
+   * @param rounds the number of rounds per benchmark case and store
    * @param seconds the duration of one round
-   * @param warmUp the seconds of warm-up load before a store's first put row and before its first
-   *     get row
+   * @param warmUp the warm-up time in seconds, applied to each store once for puts and once for
+   *     gets
    */
   public record Durations(int rounds, int seconds, int warmUp) {}
 
@@ -44,8 +47,8 @@ public final class AlternatingRunner {
   }
 
   /**
-   * Returns a runner that compares the same first store with {@code other}, without repeating the
-   * first store's warm-up.
+   * Returns a runner that compares this runner's first store with {@code other}. The first store is
+   * not warmed up again.
    */
   public AlternatingRunner against(Store other) {
     return new AlternatingRunner(first, other, durations, firstIsWarm);
@@ -62,7 +65,10 @@ public final class AlternatingRunner {
     ProgressLog.line("%s %s is running and preloaded", store.name(), store.version());
   }
 
-  /** Measures a row. If a round fails, prints a warning and returns the rounds completed so far. */
+  /**
+   * Measures one benchmark case on both stores. If a round fails, prints a warning and returns the
+   * rounds completed so far.
+   */
   public RowMeasurement measure(Row row) throws InterruptedException {
     var firstRounds = new ArrayList<Round>();
     var secondRounds = new ArrayList<Round>();
@@ -104,7 +110,7 @@ public final class AlternatingRunner {
   }
 
   /**
-   * Warms up both stores before the first put row and the first get row, so that the code is
+   * Warms up both stores, once for puts and once for gets, so that the measured code is
    * JIT-compiled.
    */
   private void warmUp(Row row, LoadDriver firstDriver, LoadDriver secondDriver)

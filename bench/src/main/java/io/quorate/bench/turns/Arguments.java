@@ -65,7 +65,7 @@ public final class Arguments {
       var number = Integer.parseInt(value);
       if (number >= min && number <= max) return number;
     } catch (NumberFormatException e) {
-      // Reported below.
+      // An invalid number is reported by the exception below.
     }
     throw new IllegalArgumentException(
         "%s must be between %,d and %,d; got \"%s\"".formatted(option, min, max, value));

@@ -19,12 +19,14 @@ public enum Compilers {
               "-XX:TieredStopAtLevel=4",
               "-XX:ReservedCodeCacheSize=128m",
               "-XX:Tier3LoadFeedback=5", // the JVM default; lower values favor startup
-              // As in deploy/: smaller objects, and a third less to compile at the same speed.
+              // Use the same options as in deploy/. Compact headers shrink objects, and the
+              // inlining limits cut JIT work by a third without slowing the code.
               "-XX:+UseCompactObjectHeaders",
               "-XX:MaxInlineLevel=9",
               "-XX:InlineSmallCode=1500",
               "-XX:FreqInlineSize=160",
-              // The young generation size that the JVM reaches after half an hour of full load.
+              // Start with the young generation size that the JVM would reach after half an hour
+              // of full load.
               "-Xms256m",
               "-XX:NewSize=128m");
     };

@@ -58,7 +58,8 @@ record CpuTimes(long servers, long client, long idleStore, long machine) {
    */
   private static long nanos(ProcessHandle process) {
     try {
-      // The fields after "PID (NAME)" are utime, stime, cutime and cstime; see proc(5).
+      // Sum utime, stime, cutime and cstime, which are fields 12 to 15 after "PID (NAME)"; see
+      // proc(5).
       var text = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
       return ticks(text.substring(text.lastIndexOf(')')), List.of(12, 13, 14, 15)) * TICK_NANOS;
     } catch (IOException e) {
@@ -73,7 +74,8 @@ record CpuTimes(long servers, long client, long idleStore, long machine) {
 
   private static long machineNanos() {
     try {
-      // cpu USER NICE SYSTEM IDLE IOWAIT IRQ SOFTIRQ …
+      // The first line is "cpu USER NICE SYSTEM IDLE IOWAIT IRQ SOFTIRQ …". Sum all but IDLE and
+      // IOWAIT.
       return ticks(Files.readString(Path.of("/proc/stat")), List.of(1, 2, 3, 6, 7)) * TICK_NANOS;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -3,7 +3,7 @@ package io.quorate.bench.turns;
 import java.io.IOException;
 import java.util.List;
 
-/** Generates the load of one benchmark row against a store. */
+/** Generates the load of one benchmark case against a store. */
 public interface LoadDriver extends AutoCloseable {
   /** Preloads all keys, so that gets find a value and puts overwrite one. */
   void fill() throws IOException, InterruptedException;

@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
 public final class QuorateClients {
   private QuorateClients() {}
 
-  /** Opens the clients for a row, given the gRPC addresses of all nodes. */
+  /** Opens the clients for a benchmark case, given the gRPC addresses of all nodes. */
   public static Clients open(List<String> endpoints, Row row) {
     var clients = new ArrayList<QuorateClient>();
     for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints, row.work()));
@@ -46,8 +46,9 @@ public final class QuorateClients {
   }
 
   /**
-   * Runs callbacks on the I/O thread, so that the requests triggered by one response frame are sent
-   * in one frame. The connection string has no such option, so the setter is found by its type.
+   * Makes the client run callbacks on its I/O thread, so that the requests that follow one batch of
+   * responses are sent as one batch. The connection string has no such option, and the builder
+   * method's name differs between commits, so the method is looked up by its parameter type.
    */
   private static void runCallbacksInline(QuorateClientBuilder builder) {
     var setter =

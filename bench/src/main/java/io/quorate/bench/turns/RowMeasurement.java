@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rounds measured for one row on two stores, in order.
+ * The measurements of one benchmark case on two stores, as one list of rounds per store.
  *
  * @param failure the reason why rounds are missing, or null if all rounds completed
  */

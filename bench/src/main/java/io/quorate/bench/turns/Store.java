@@ -20,7 +20,7 @@ public interface Store extends AutoCloseable {
   /** Returns the version of the running store. */
   String version() throws IOException, InterruptedException;
 
-  /** Opens a load driver for a row. */
+  /** Opens a load driver for a benchmark case. */
   LoadDriver loadDriver(Row row) throws IOException, InterruptedException;
 
   /** Returns whether the server is JIT-compiled and therefore needs the full warm-up. */

@@ -2,7 +2,7 @@ package io.quorate.bench.turns;
 
 import io.quorate.harness.load.OperationKind;
 
-/** The type of operation that a benchmark row performs. */
+/** The type of operation that a benchmark case performs. */
 public enum Work {
   PUT,
   /** A linearizable read from the node that the store uses by default. */

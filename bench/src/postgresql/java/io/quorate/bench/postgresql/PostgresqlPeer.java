@@ -20,7 +20,10 @@ public final class PostgresqlPeer extends Servers implements Peer {
   private static final String USER = "bench";
   private static final int TIMEOUT_SECONDS = 10;
 
-  /** The connection limit, which exceeds the number of callers in any row. */
+  /**
+   * The server's connection limit, which exceeds the number of concurrent callers in any benchmark
+   * case.
+   */
   private static final int MAX_CONNECTIONS = 300;
 
   private List<NodeLocation> locations = List.of();

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 final class Rows {
   private Rows() {}
 
-  /** Returns a row whose rounds have the given CPU times and rates. */
+  /**
+   * Returns a measurement of one benchmark case whose rounds have the given CPU times and
+   * throughputs.
+   */
   static RowMeasurement of(
       List<Double> headCpu, List<Double> commitCpu, List<Double> head, List<Double> commit) {
     return row(null, rounds(headCpu, head), rounds(commitCpu, commit));

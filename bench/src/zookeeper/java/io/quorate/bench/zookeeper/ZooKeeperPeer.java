@@ -145,8 +145,8 @@ public final class ZooKeeperPeer extends Servers implements Peer {
   }
 
   /**
-   * Opens the sessions for a row. The first session connects to the leader, unless the row reads
-   * from followers.
+   * Opens the sessions for a benchmark case. The first session connects to the leader, unless the
+   * case reads from followers.
    */
   @Override
   public Clients clients(Row row) throws IOException, InterruptedException {

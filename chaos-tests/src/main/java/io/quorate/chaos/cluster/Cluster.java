@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
  * on failure.
  */
 public final class Cluster implements AutoCloseable {
-  /** The default timeout for expected events. It is generous because the machine may be slow. */
+  /**
+   * The default time to wait for an expected event, such as an election. It is generous because the
+   * test machine may be slow.
+   */
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Path directory;
@@ -209,8 +212,8 @@ public final class Cluster implements AutoCloseable {
     return (primaryReplica || status.voter()) && status.state() == NodeStatus.State.RUNNING;
   }
 
-  // Fails fast if a node could not start, since waiting would not help. The node's log has the
-  // reason.
+  // Fails immediately if a node exited during startup, instead of waiting for the timeout. The
+  // reason for the exit is in the node's log.
   private void failIfExited() {
     for (var node : nodes) {
       if (List.of("exited with 1", "exited with 2").contains(node.processState())) {
@@ -237,8 +240,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Checks the invariants that must hold after every test: equal state digests, no unexpected
-   * errors in the logs, and no leaked views or threads.
+   * Checks the invariants that must hold after every test: all nodes have equal state digests, no
+   * node logged an unexpected error, and no node leaked threads or read snapshots.
    */
   public void check() {
     awaitAllServing();

@@ -50,11 +50,14 @@ public final class ClusterBuilder {
 
   ClusterBuilder(String name) {
     this.name = name;
-    // At its default size, the ballast file would account for most of a test's disk writes.
+    // Shrink the ballast file (disk space that a node reserves for when its disk fills up). At its
+    // default size, it would account for most of a test's disk writes.
     settings.put("disk.ballast_bytes", "1MiB");
-    // The leak check after a test has to wait until the views of abandoned scans expire.
+    // Expire abandoned scans quickly, because the leak check after each test has to wait until
+    // their snapshots are released.
     settings.put("reads.cursor_timeout", "10s");
-    // Nodes restart often in these tests, so the warm-up would only waste CPU time.
+    // Disable the nodes' JVM warm-up. Nodes restart often in these tests, so it would only waste
+    // CPU time.
     settings.put("election.warm_up", "false");
   }
 
@@ -113,8 +116,8 @@ public final class ClusterBuilder {
   }
 
   /**
-   * Sets a function that returns the environment variables of a node's process. Its input maps
-   * {@code NODE} to the node's name.
+   * Sets a function that returns the environment variables of a node's process. The function
+   * receives a map in which the key {@code NODE} holds the node's name.
    */
   public ClusterBuilder environment(UnaryOperator<Map<String, String>> variables) {
     environment = variables;
@@ -253,7 +256,8 @@ public final class ClusterBuilder {
       Report.line("last lines of %s (%s):", node, node.log().path());
       System.out.println(node.log().tail(TAIL_LINES));
     }
-    // Thread dumps go to the node logs, which are kept, and show where a hung node is blocked.
+    // Request thread dumps, which show where a hung node is blocked. They are written to the node
+    // logs, which are kept after a failure.
     cluster.nodes().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
     cluster.close();
   }

@@ -111,7 +111,8 @@ public final class ClusterNode {
     command.addAll(List.of("--config", files.config().toString()));
     command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
     for (var setting : launch.settings().entrySet()) {
-      // Another build may predate the renaming of a key. Every build accepts the former name.
+      // An older server jar may not know the current name of a renamed setting, so pass it the
+      // former name, which all versions accept.
       var key =
           program.jar().isPresent()
               ? RenamedSettings.formerName(setting.getKey())

@@ -74,7 +74,7 @@ public record CommandLine(Path directory, Map<String, String> environment) {
             "--sun-misc-unsafe-memory-access=allow",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:-UsePerfData", // its warnings would pollute stdout
+            "-XX:-UsePerfData", // avoids JVM warnings on stdout
             "-jar",
             ServerJar.locate().toString()));
     command.addAll(List.of(args));

@@ -10,21 +10,21 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Detects resources that a node still holds after its clients are idle: threads, and state views,
- * which keep old versions on disk.
+ * Detects resources that a node still holds after its clients have become idle: threads, and views
+ * (read snapshots of the node's data, which keep overwritten values on disk).
  *
- * @param pinned the number of views that scans hold
+ * @param pinned the number of views that open scans hold
  */
 record Leaks(double views, double pinned, double threads) {
   /**
-   * The maximum number of live threads. An idle node has 90 to 130, depending on which pools it has
-   * used. Each pool that is recreated without being shut down adds about ten.
+   * The highest thread count that is not reported as a leak. An idle node has 90 to 130 threads,
+   * depending on which thread pools it has used. Each leaked pool adds about ten.
    */
   private static final int MAX_THREADS = 200;
 
   /**
-   * How long to wait for resources to be released. A scan that its client abandoned stays pinned
-   * for 10 s, as configured in {@link ClusterBuilder}.
+   * How long to wait for a node to release its resources. An abandoned scan keeps its snapshot for
+   * 10 s, as configured in {@link ClusterBuilder}.
    */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(60);
 

@@ -22,8 +22,7 @@ public final class Damage {
   public static Path flipBytes(Path directory, Pattern name) throws IOException {
     var file = largest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
-      // Skip the header at the start and the index at the end: the test is about corruption in the
-      // data between them.
+      // Corrupt only the data blocks. Leave the file's header and the index at its end intact.
       for (var offset = FLIP_INTERVAL_BYTES / 2L;
           offset < access.length() / 2;
           offset += FLIP_INTERVAL_BYTES) {

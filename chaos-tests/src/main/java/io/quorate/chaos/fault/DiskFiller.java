@@ -30,7 +30,7 @@ final class DiskFiller {
   private static void fill(FileChannel channel, int size) {
     try {
       while (channel.write(ByteBuffer.allocate(size)) == size) {
-        // Keep writing.
+        // Keep writing until the disk is full.
       }
     } catch (IOException e) {
       // No room is left for a block of this size.

@@ -57,7 +57,9 @@ public final class LoopDisk implements AutoCloseable {
     return disk;
   }
 
-  /** Commits everything to the disk, as the file system does periodically. */
+  /**
+   * Flushes all pending changes of this file system to the disk, as the kernel does periodically.
+   */
   public void sync() {
     Shell.script("sync -f '" + directory + "'");
   }

@@ -20,8 +20,8 @@ public final class Network implements Site, AutoCloseable {
   private static final String CLIENTS = SUBNET + "100";
   private static final int PORT = 7400;
 
-  // Packets from the addresses in the set `cut` are dropped. The other chains contain rules only
-  // while a fault is active.
+  // The nftables rules of each node. Packets from the addresses in the set `cut` are dropped. The
+  // other chains contain rules only while a fault is active.
   private static final String RULES =
       "table inet chaos { set cut { type ipv4_addr; };"
           + " chain in { type filter hook input priority -10; ip saddr @cut drop; };"

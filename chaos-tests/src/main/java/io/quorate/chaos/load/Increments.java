@@ -102,7 +102,8 @@ public final class Increments {
     }
   }
 
-  // A transaction whose comparison failed also counts as applied, but it wrote nothing.
+  // Returns whether a resolved operation changed the counter. A transaction whose comparison
+  // failed is reported as applied although it wrote nothing.
   public static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution

@@ -114,12 +114,13 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Audits the ledger against a linearizable scan, and then against each running node once their
-   * states have converged. Must be called after {@link #stop}.
+   * Checks the recorded write outcomes against a linearizable scan of the cluster, and then against
+   * the local data of each running node once the nodes have converged. Must be called after {@link
+   * #stop}.
    */
   public void verify(Cluster cluster) {
     var audit = ledger.audit("a linearizable scan");
-    var reader = cluster.client().kv(); // may differ from the writers' cluster
+    var reader = cluster.client().kv(); // the load may have run on another cluster
     try (var cursor =
         reader.withTimeout(SCAN_TIMEOUT).scan(ScanOptions.prefix(Bytes.utf8(prefix)))) {
       cursor.forEach(pair -> audit.accept(pair.keyString(), pair.valueString()));

@@ -110,8 +110,8 @@ final class AdminNemeses {
   }
 
   /**
-   * Repeats an admin call until {@code done} holds. The client sends admin calls only once, so the
-   * caller has to check their effect.
+   * Retries an admin call until {@code done} returns true. The client does not retry admin calls
+   * automatically, so the caller has to check whether a call took effect.
    */
   private static void retryUntil(
       NemesisContext context, String description, Runnable call, Await.Probe<Boolean> done) {

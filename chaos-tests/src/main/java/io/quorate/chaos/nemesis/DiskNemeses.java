@@ -27,8 +27,8 @@ final class DiskNemeses {
           "ERROR DivisionSupervisor no space left \\(.*\\); stopping the local Raft member");
 
   /**
-   * The errors expected after a power cut. Before the node is killed, it may still try to vote or
-   * to reopen its Raft division.
+   * The log errors that are expected after a simulated power cut. Until the node is killed, it may
+   * still try to vote or to restart its local Raft member on the failed disk.
    */
   private static final List<String> POWER_CUT_ERRORS =
       concat(

@@ -5,7 +5,8 @@ package io.quorate.chaos.nemesis;
  *
  * @param unavailable the number of nodes that are unresponsive or partitioned at the same time
  * @param losingData the number of nodes that permanently lose data that they had acknowledged
- * @param minority whether the largest tolerable minority is unavailable in addition to those nodes
+ * @param minority whether the fault also makes the largest possible minority unavailable, such as
+ *     two of five nodes
  */
 public record FaultImpact(int unavailable, int losingData, boolean minority) {
   /** One node is temporarily unavailable and keeps its data. */

@@ -17,8 +17,8 @@ final class FullSyncNemeses {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /**
-   * The amount of data to write first. It exceeds the log retention of a scenario's nodes, and
-   * takes eight seconds to transfer at a scenario's rate limit.
+   * The amount of data that is written before a full sync is forced. It exceeds the nodes' log
+   * retention, and takes eight seconds to transfer at the rate limit used in these tests.
    */
   private static final int STATE_BYTES = 16 << 20;
 
@@ -37,9 +37,9 @@ final class FullSyncNemeses {
   }
 
   /**
-   * Wipes a follower and kills it repeatedly at random points during its full sync. The journal
-   * records the progress at each kill, because a run that interrupted no transfer has tested
-   * nothing.
+   * Wipes a follower and kills it repeatedly at random points during its full sync. The test report
+   * records how far the transfer had progressed at each kill, because a run that never interrupts a
+   * transfer tests nothing.
    */
   private static Healer interrupt(NemesisContext context) throws Exception {
     growState(context.cluster());

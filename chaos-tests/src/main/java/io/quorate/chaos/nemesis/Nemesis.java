@@ -18,8 +18,8 @@ public record Nemesis(
     List<String> errors,
     Injector injector) {
   /**
-   * The minimum duration of a gradual fault. It exceeds the election timeout of the {@code ci}
-   * preset and leaves time for some packets to be lost.
+   * The minimum duration of a fault whose effect builds up slowly, such as packet loss. It exceeds
+   * the election timeout of the {@code ci} preset and leaves time for some packets to be lost.
    */
   private static final Duration GRADUAL_DURATION = Duration.ofSeconds(3);
 
@@ -44,8 +44,9 @@ public record Nemesis(
   }
 
   /**
-   * Returns a copy that stays active for a few seconds. This suits faults whose effect builds up
-   * slowly, and which the workloads would otherwise finish too quickly to notice.
+   * Returns a copy of this nemesis whose fault stays active for at least a few seconds. Use it for
+   * faults whose effect builds up slowly, which would otherwise be healed before they affect the
+   * workloads.
    */
   Nemesis gradual() {
     return new Nemesis(name, mechanism, impact, GRADUAL_DURATION, errors, injector);

@@ -28,15 +28,18 @@ public record NemesisContext(
     Set<ClusterNode> reserved) {
 
   /**
-   * Reserves and returns the leader, or another node if a fault has already reserved the leader.
-   * The caller must release the node.
+   * Reserves the leader as the target of a fault and returns it. If another active fault already
+   * targets the leader, reserves a different node instead. The caller must release the node.
    */
   ClusterNode reserveLeader() {
     var leader = cluster.leader();
     return reserved.contains(leader) ? reserveFollower() : reserve(leader);
   }
 
-  /** Reserves and returns a random follower, or the leader if no follower is free. */
+  /**
+   * Reserves a random follower as the target of a fault and returns it. Falls back to the leader if
+   * other faults already target all followers.
+   */
   ClusterNode reserveFollower() {
     var leader = cluster.leader();
     var free = cluster.nodes().stream().filter(node -> !reserved.contains(node)).toList();
@@ -45,7 +48,7 @@ public record NemesisContext(
     return reserve(candidates.get(random.nextInt(candidates.size())));
   }
 
-  /** Reserves and returns a random node, which may be the leader. */
+  /** Reserves a random node, which may be the leader, as the target of a fault and returns it. */
   ClusterNode reserveAny() {
     return random.nextInt(cluster.nodes().size()) == 0 ? reserveLeader() : reserveFollower();
   }

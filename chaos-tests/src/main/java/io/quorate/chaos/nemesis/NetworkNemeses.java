@@ -139,8 +139,8 @@ final class NetworkNemeses {
   }
 
   /**
-   * Rejects the followers' connections to the leader. The leader's process appears to be dead,
-   * although it is still the leader and its messages still arrive.
+   * Rejects the followers' connections to the leader. To the followers, the leader's process
+   * appears to be dead, although it is still the leader and its own messages still reach them.
    */
   private static Healer rejectConnections(NemesisContext context) {
     var victim = context.reserveLeader();

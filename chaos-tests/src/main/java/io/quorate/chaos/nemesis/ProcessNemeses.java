@@ -152,7 +152,10 @@ final class ProcessNemeses {
     Path apply(Path directory, Pattern name) throws Exception;
   }
 
-  /** Flips a bit in an entry that the node has acknowledged, which it must then fetch again. */
+  /**
+   * Kills a follower and flips a bit in a log entry that it has acknowledged. After its restart,
+   * the follower must fetch that entry again.
+   */
   private static Healer corruptTail(NemesisContext context) throws Exception {
     var victim = context.reserveFollower();
     victim.kill();
@@ -168,8 +171,8 @@ final class ProcessNemeses {
   }
 
   /**
-   * Wipes one follower while another is paused. The wiped node must not give the lagging node a
-   * majority, because only the third node has all committed entries.
+   * Wipes one follower while the other is paused. The wiped follower must not help to elect the
+   * paused one, because only the leader has all committed entries.
    */
   private static Healer wipeWhileAnotherLags(NemesisContext context) {
     var lagging = context.reserveFollower();

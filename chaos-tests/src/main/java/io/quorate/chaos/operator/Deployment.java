@@ -16,8 +16,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * One of the simulated operator's clusters: its members, a spare node, and the most recently
- * bootstrapped group. All deployments use the same cluster name, as most real clusters do.
+ * One of the two clusters that the simulated operator manages. Tracks its members, a spare node,
+ * and the ID of the Raft group that was bootstrapped last. Both clusters have the same cluster
+ * name, as is common in practice.
  */
 final class Deployment {
   /** The timeout for events that must happen eventually. It allows for a heavily loaded machine. */
@@ -40,8 +41,8 @@ final class Deployment {
   }
 
   /**
-   * Returns the ID of the group that the operator bootstrapped. No other group may accept writes in
-   * this deployment.
+   * Returns the ID of the Raft group that the operator bootstrapped. It is a violation if a node of
+   * this deployment accepts writes in any other group.
    */
   Bytes group() {
     return group;
@@ -116,7 +117,10 @@ final class Deployment {
     cluster.awaitAllServing(TIMEOUT);
   }
 
-  /** Returns all keys of the writers, read with a linearizable scan. */
+  /**
+   * Returns all keys that the test's clients have written to this cluster, read with a linearizable
+   * scan.
+   */
   Set<String> keys() {
     var keys = new HashSet<String>();
     try (var cursor = cluster.client().kv().scan(ScanOptions.prefix(Bytes.utf8(Writer.PREFIX)))) {

@@ -23,7 +23,10 @@ import java.util.regex.Pattern;
 final class Installation {
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
-  /** How long to verify that a misconfigured node that keeps running accepts no writes. */
+  /**
+   * How long to observe a misconfigured node that does not exit, to verify that it accepts no
+   * writes.
+   */
   private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(3);
 
   private static final Pattern STARTUP_RESULT = Pattern.compile("is not serving yet|is up: ");
@@ -52,7 +55,7 @@ final class Installation {
     connect(east().endpoints());
   }
 
-  /** Returns the larger cluster. */
+  /** Returns the larger of the two clusters. */
   Deployment east() {
     return deployments.getFirst();
   }
@@ -148,8 +151,8 @@ final class Installation {
   }
 
   /**
-   * Returns the group in which the node accepts a write, or empty if the node exits or keeps
-   * rejecting writes.
+   * Returns the ID of the Raft group in which the node first accepts a write, or empty if the node
+   * exits or keeps rejecting writes.
    */
   private static Optional<Bytes> firstGroup(ClusterNode node, int linesToSkip) {
     var end = System.nanoTime() + Deployment.TIMEOUT.toNanos();

@@ -21,7 +21,7 @@ public record OperatorSession(long seed, int members, int otherMembers, List<Ste
     steps = List.copyOf(steps);
   }
 
-  /** Returns a session that takes every step once, in an order that the seed decides. */
+  /** Returns a session that runs every step once, in a random order derived from the seed. */
   public static OperatorSession everyStep(long seed) {
     return random(seed, Steps.all().size());
   }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The output of a node that declined to start or of a command that failed, with a check that an
- * operator can act on it.
+ * The error output of a failed command or of a node that refused to start. Checks that the output
+ * tells the operator what is wrong and how to fix it.
  */
 record RejectionMessage(String source, List<String> lines) {
   /**

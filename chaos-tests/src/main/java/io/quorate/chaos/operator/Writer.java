@@ -87,7 +87,8 @@ final class Writer implements AutoCloseable {
         if (e.outcome() == Outcome.NOT_APPLIED) {
           refused.add(key);
         }
-        // Compare by name, so that this also works with an older client that lacks the constant.
+        // Compare the error code by name, so that this also works with an older client library
+        // whose enum has no WRONG_CLUSTER constant.
         if (e.code().name().equals("WRONG_CLUSTER")) {
           wrongClusterError = Optional.of(e);
         }

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Checks that the errors a nemesis provokes are logged only during that nemesis's phase. {@link
- * Cluster#check} allows these errors for the whole run, which could hide errors with a different
- * cause.
+ * Checks that nodes log the errors expected from a fault only during the phase in which that fault
+ * is injected. {@link Cluster#check} allows these errors for the whole run, which could hide errors
+ * with a different cause.
  */
 final class ExpectedErrors {
   private final Cluster cluster;

@@ -42,7 +42,11 @@ final class ProgressWindow {
    */
   String await(Duration minDuration) {
     Supplier<String> state =
-        () -> "too little progress, so the run is vacuous: " + this + "; " + cluster.describe();
+        () ->
+            "too few operations succeeded for the run to be meaningful: "
+                + this
+                + "; "
+                + cluster.describe();
     Await.until(
         minOperations
             + " operations of each workload succeed and at least "

@@ -42,7 +42,10 @@ public record Scenario(
     Map<String, String> settings) {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
-  /** The default number of operations per workload that must succeed in every progress window. */
+  /**
+   * The default number of operations that each workload must complete successfully in every {@link
+   * ProgressWindow}, such as the period during which a fault is active.
+   */
   public static final int DEFAULT_MIN_OPERATIONS = 20;
 
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the workers of one workload, each on its own thread, and counts their outcomes. */
 final class Workers {
   /**
-   * The maximum pause between two operations of a worker. It produces enough load without
+   * The maximum pause between two operations of a worker. This value produces enough load without
    * saturating the machine.
    */
   private static final long MAX_PAUSE_MS = 8;
@@ -71,8 +71,8 @@ final class Workers {
     } catch (NoEffectException answered) {
       noEffect.incrementAndGet();
     } catch (WriteLostException lost) {
-      // A token is issued only for a write that a majority has stored, so that write must never be
-      // lost.
+      // In these scenarios, a client receives a consistency token only for a write that a majority
+      // has stored. Losing such a write is a bug, so fail the test.
       throw lost;
     } catch (QuorateException | StatusRuntimeException e) {
       failed.incrementAndGet();

@@ -65,8 +65,8 @@ public final class Bank implements Workload {
     context.retry(
         "the accounts are created",
         () -> kv.transaction(new Transaction(List.of(), deposits, List.of())));
-    // Wait until every node has the accounts. At weak consistency levels, a lagging node would
-    // return none.
+    // Wait until every node has the accounts. Otherwise, a read at a weak consistency level could
+    // reach a lagging node and find no accounts.
     for (var node : context.nodes()) {
       read(context.client(node).kv(), context, context.recorder("opened-" + node));
     }

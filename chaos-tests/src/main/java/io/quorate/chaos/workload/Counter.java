@@ -154,8 +154,8 @@ public final class Counter implements Workload {
     }
 
     /**
-     * Resolves the operation. Returns empty if the session has expired, in which case the outcome
-     * stays unknown.
+     * Asks the cluster whether a write with an unknown outcome was applied. Returns empty if the
+     * client session has expired, in which case the outcome stays unknown.
      */
     private Optional<OperationOutcome> resolve(OperationId operation) {
       return context.retry(

@@ -59,11 +59,14 @@ public final class ListAppends implements Workload {
     return context.key(Integer.toString(number));
   }
 
-  /** A read of one list, followed by an append of {@code element} unless that is 0. */
+  /**
+   * One step of a transaction: reads the list under {@code key} and, unless {@code element} is 0,
+   * appends that element.
+   */
   private record Step(String key, long element) {
     /**
-     * Returns this step as micro-operations of a history. The value read is null while it is not
-     * yet known.
+     * Returns this step in Elle's history format, as a read and an optional append. The read's
+     * value is null if the read has not completed yet.
      */
     Stream<Object> microOperations(Optional<List<Long>> seen) {
       Object read = Arrays.asList("r", key, seen.orElse(null));

@@ -28,16 +28,17 @@ public final class Locks implements Workload {
   private static final Duration TTL = Duration.ofSeconds(1);
 
   /**
-   * The fraction of the TTL that a holder relies on. Cluster time may run 5% faster than the
-   * holder's clock while it catches up with the wall clock.
+   * The fraction of the lease TTL during which a client assumes that it still holds the lock. The
+   * margin is needed because the cluster's lease clock may run 5% faster than the client's clock
+   * while it catches up with the wall clock.
    */
   private static final double SAFE_TTL_FRACTION = 0.9;
 
   private static final int WRITES = 3;
 
   /**
-   * The approximate number of steps that other workloads complete in the second that an abandoned
-   * lock takes to expire.
+   * The approximate number of operations that other workloads complete during one lock TTL. This
+   * workload is slower by that factor while it waits for an abandoned lock to expire.
    */
   private static final int STEPS_PER_TTL = 50;
 

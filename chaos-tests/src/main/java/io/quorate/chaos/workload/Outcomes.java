@@ -107,8 +107,8 @@ public final class Outcomes implements Workload {
     private final QuorateClient client;
 
     /**
-     * A second client for resolving operations. The writing client acknowledges each result that it
-     * receives, after which only another client can still query it.
+     * A second client that looks up the outcomes of writes. The client that sent a write cannot be
+     * used, because it can no longer query a result that it has already received and acknowledged.
      */
     private final QuorateClient resolver;
 
@@ -261,8 +261,9 @@ public final class Outcomes implements Workload {
         return;
       }
       var resolved = resolve(resolver, operation.get());
-      // A resolution is final, so resolving again must give the same result. This call also lets
-      // the session discard the operation.
+      // Resolve the operation again through the client that sent it. The result must be the same,
+      // because a resolved outcome is final. This also lets that client's session discard the
+      // operation.
       resolved.ifPresent(first -> compare(first, operation.get(), client));
       resolved.orElse(reported).complete(write);
     }
@@ -282,8 +283,8 @@ public final class Outcomes implements Workload {
     }
 
     /**
-     * Resolves the operation. Returns empty if the session has expired, in which case the outcome
-     * stays unknown.
+     * Asks the cluster for the outcome of a write. Returns empty if the client session has expired,
+     * in which case the outcome stays unknown.
      */
     private Optional<WriteOutcome> resolve(QuorateClient resolvingClient, OperationId operation) {
       return context.retry(

@@ -90,8 +90,9 @@ public final class Registers implements Workload {
   }
 
   /**
-   * Returns one of a few current keys, to create contention. The set of keys changes regularly, so
-   * that indeterminate operations on old keys do not slow the linearizability search.
+   * Picks a key from a small set, so that workers contend for it. The set is replaced regularly,
+   * because operations with an unknown outcome accumulate on a key and slow down the
+   * linearizability checker.
    */
   private Bytes nextKey(WorkloadContext context, SplittableRandom random) {
     var generation = operations.getAndIncrement() / OPERATIONS_PER_GENERATION;

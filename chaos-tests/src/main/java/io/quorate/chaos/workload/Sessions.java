@@ -21,8 +21,8 @@ public final class Sessions implements Workload {
   private static final int KEYS = 2;
 
   /**
-   * The request timeout. It is short because every third request goes to the failed node while one
-   * node is down.
+   * The request timeout. It is short because requests go to random nodes, so one in three has to
+   * time out while a node is down.
    */
   private static final Duration TIMEOUT = Duration.ofMillis(700);
 
@@ -87,7 +87,8 @@ public final class Sessions implements Workload {
     }
 
     private void read(Kv kv, String key) {
-      // Use a level at which only the token prevents the node from returning stale local state.
+      // Read at the session level, where nothing but the consistency token prevents a lagging node
+      // from returning stale data.
       var session = kv.withConsistency(Consistency.SESSION);
       var reader = token == null ? session : session.withToken(token);
       var read = recorder.invoke(OperationKind.READ, key, null);

@@ -22,8 +22,9 @@ public interface Workload {
   }
 
   /**
-   * Returns the number of steps that must succeed in a progress window, given the scenario's
-   * default. A workload with slow steps returns a smaller number.
+   * Returns how many of this workload's operations must succeed in each observed period, such as
+   * while a fault is active. A workload with slow operations returns less than the scenario's
+   * default.
    */
   default int minOperations(int defaultCount) {
     return defaultCount;

@@ -77,7 +77,10 @@ public final class WorkloadContext implements AutoCloseable {
     return new SplittableRandom(seed * 1_000_003 + name.hashCode() * 31L + worker);
   }
 
-  /** Returns a new regular client. The caller is responsible for recording its operations. */
+  /**
+   * Returns a new client that routes requests to any available node. The caller is responsible for
+   * recording its operations.
+   */
   public QuorateClient client() {
     return register(builder().build());
   }
@@ -88,8 +91,8 @@ public final class WorkloadContext implements AutoCloseable {
   }
 
   /**
-   * Returns a new regular client that records its key-value operations under the session {@code
-   * name}.
+   * Returns a new client that routes requests to any available node and records its key-value
+   * operations in the history of the session {@code name}.
    */
   public QuorateClient recordingClient(String name) {
     return register(builder().clientName(name).recordHistory(file(name)).build());

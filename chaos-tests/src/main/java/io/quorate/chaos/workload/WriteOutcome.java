@@ -46,7 +46,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
   }
 
   /**
-   * Returns whether {@code resolved} is inconsistent with this outcome, which the caller received.
+   * Returns whether the outcome that {@code resolve} later reported for a write contradicts this
+   * outcome, which the write's caller received.
    */
   boolean contradicts(WriteOutcome resolved) {
     return switch (outcome) {
@@ -59,7 +60,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
   }
 
   /**
-   * Records this outcome as the completion of a write, or of the writing branch of a transaction.
+   * Records this outcome in the history as the result of {@code write}, which is a single write or
+   * the branch of a transaction that writes.
    */
   void complete(RecordedOperation write) {
     switch (outcome) {

@@ -70,7 +70,8 @@ final class InJvmConsensus implements Consensus {
 
   @Override
   public void onLeadershipChange(Runnable listener) {
-    // No notification is needed, because the read index checks leadership in every round.
+    // The listener is never called, because ReadIndex checks for itself in every round whether
+    // this server is the leader.
   }
 
   @Override

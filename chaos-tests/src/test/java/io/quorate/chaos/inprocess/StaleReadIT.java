@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 class StaleReadIT {
   private static final int TRIALS = Scale.of(2, 25);
 
-  /** The number of reads of each kind to perform after the new value is acknowledged. */
+  /**
+   * The number of reads to perform through each read path (Ratis' and Quorate's) after the new
+   * leader has acknowledged a write.
+   */
   private static final int READS = 50;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -68,7 +71,8 @@ class StaleReadIT {
       assertTrue(
           register.write(old, "old" + number, TIMEOUT), "the leader did not acknowledge a write");
       group.awaitQuiet(old);
-      // After this read, Ratis treats the commit index as confirmed and never checks it again.
+      // After this read, Ratis considers its leadership confirmed for the current commit index,
+      // and serves later reads at that index without contacting the followers.
       register.ratisRead(old, TIMEOUT);
       awaitReadIndexRead(register, reader);
       group.isolateLeader();
@@ -110,8 +114,8 @@ class StaleReadIT {
     return written;
   }
 
-  // Reads before the new value is acknowledged may see either value. They keep both read paths
-  // under load.
+  // Keeps reading through both Ratis and Quorate's read index until the new leader acknowledges
+  // the write. These reads may return either the old or the new value.
   private static void readDuringFailover(
       RecordedRegister register, InJvmServer old, ReadIndexReader reader, Future<String> written)
       throws Exception {

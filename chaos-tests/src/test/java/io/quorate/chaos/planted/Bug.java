@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** The bugs that can be injected into a {@link InjectedBugServer}. */
 public enum Bug {
-  /** Every read is served from local state, without the read barrier. */
+  /** Every read is served from local state, without first waiting for the read index. */
   READS_WITHOUT_BARRIER,
   /** The leader serves reads under a lease whose clock stops while the process is paused. */
   SLEEPING_LEASE,

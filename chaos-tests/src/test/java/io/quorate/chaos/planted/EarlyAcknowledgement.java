@@ -31,7 +31,8 @@ record EarlyAcknowledgement(WriteApi delegate) implements WriteApi {
         request.getOperation().hasPut()
             && put.getPrecondition().equals(Precondition.getDefaultInstance())
             && !put.getReturnPrevious();
-    // The version and index are not known yet. The client discards a response without an epoch.
+    // Fake a response, since the key's version and the log index are not known yet. It needs an
+    // epoch, because the client discards responses without one.
     var early =
         WriteReply.newBuilder()
             .setToken(ConsistencyToken.newBuilder().setEpoch(1))

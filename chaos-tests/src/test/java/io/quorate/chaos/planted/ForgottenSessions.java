@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Strips the session from key writes, so that the server cannot distinguish a retry from a new
- * write. Also drops some responses, as a network might, so that clients retry writes that were
- * already applied.
+ * Strips the client session from key-value writes, so that the server cannot distinguish a retry
+ * from a new write. Also drops some responses, as a network might, so that clients retry writes
+ * that were already applied.
  */
 final class ForgottenSessions implements WriteApi {
   private static final Set<Operation.KindCase> KEY_OPERATIONS =

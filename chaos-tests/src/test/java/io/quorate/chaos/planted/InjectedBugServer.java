@@ -5,8 +5,8 @@ import java.util.Arrays;
 
 /**
  * Runs a server with an injected {@link Bug}. The first argument names the bug, and the remaining
- * arguments are passed to the server. The process has only this directory of test classes on its
- * class path, in addition to the server.
+ * arguments are passed to the server. The process's class path contains only the server and this
+ * module's test classes.
  */
 public final class InjectedBugServer {
   private InjectedBugServer() {}

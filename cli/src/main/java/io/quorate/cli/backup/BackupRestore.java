@@ -111,8 +111,8 @@ final class BackupRestore extends Subcommand {
   }
 
   /**
-   * Warns that a restore could not be recorded in the repository. Prints in JSON mode too, because
-   * the repository may now select the wrong backup by default.
+   * Warns that a restore could not be recorded in the backup repository. The warning is printed
+   * even in JSON mode, because a later restore may now select the wrong backup by default.
    */
   static void warnUnrecorded(Terminal terminal, String repository, IOException cause) {
     terminal

@@ -16,7 +16,10 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** Selects a backup: by default the latest one on the current timeline. */
+/**
+ * The options that select a backup. The default is the latest backup on the current timeline, that
+ * is, the latest one that no restore or forced promotion has abandoned.
+ */
 public final class BackupSelector {
   @Option(
       names = "--id",
@@ -68,8 +71,8 @@ public final class BackupSelector {
   }
 
   /**
-   * Selects a backup from the timeline of a running cluster, which may be more recent than the
-   * timeline recorded in the repository.
+   * Selects a backup that belongs to the history of a running cluster. The repository's own record
+   * of the current timeline is not used, because it may be out of date.
    */
   BackupManifest select(BackupStore backups, Output output, Predicate<CatalogEntry> onTimeline)
       throws IOException {
@@ -80,7 +83,10 @@ public final class BackupSelector {
         backup -> matches(backup) && onTimeline.test(backup));
   }
 
-  /** Returns the latest backup on the current timeline, and names newer ones that it skips. */
+  /**
+   * Returns the latest backup on the current timeline. Prints a note if it skips newer backups from
+   * other timelines.
+   */
   public static BackupManifest latest(BackupStore backups, Output output) throws IOException {
     var backup = backups.newest();
     var skipped = backups.abandonedSince(backup);

@@ -140,7 +140,10 @@ record InPlaceRestore(
         });
   }
 
-  /** Prints the result in JSON mode. In table mode, the preceding notes already describe it. */
+  /**
+   * Prints the result as JSON. Prints nothing in table mode, where the restore has already been
+   * described in text.
+   */
   private void report(BackupManifest backup, long lost, boolean restored) {
     if (output.json()) {
       output.document(BackupJson.of(backup).add("lost_entries", lost).add("restored", restored));

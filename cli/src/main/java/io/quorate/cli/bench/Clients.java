@@ -10,8 +10,8 @@ import java.util.concurrent.Executors;
 /** The set of clients over which a benchmark spreads its load. */
 final class Clients implements AutoCloseable {
   /**
-   * The memory allowed per call in addition to its value, covering the call's overhead and the
-   * client's accounting granularity.
+   * The bytes that each call is assumed to use in addition to its value, when sizing the client's
+   * memory limit. This covers the call's overhead and the rounding in the client's accounting.
    */
   private static final int CALL_OVERHEAD_BYTES = 2_048;
 

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Lets a benchmark stop early and print its results when the process receives Ctrl-C or SIGTERM.
  */
 final class ShutdownHandler implements AutoCloseable {
-  /** How long key deletion may continue after shutdown has been requested. */
+  /** How long the benchmark may keep deleting its keys after Ctrl-C or SIGTERM. */
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long the shutdown hook waits for the benchmark before it halts the process regardless. */

@@ -77,7 +77,7 @@ final class StoredKeys implements AutoCloseable {
     try {
       delete();
     } catch (QuorateException e) {
-      // During shutdown, a thrown exception would not be reported.
+      // During JVM shutdown, print the error directly, because an exception would not be reported.
       if (shutdown.isRequested()) note.accept(e.getMessage() + "; " + CLEANUP_HINT);
       else throw CommandFailure.of(e).withContext("could not delete all keys: ", CLEANUP_HINT);
     }

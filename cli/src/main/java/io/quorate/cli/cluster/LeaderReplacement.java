@@ -92,7 +92,10 @@ abstract class LeaderReplacement extends ClientCommand {
     print(change.previous(), change.leader(), LeaderSubcommand.describe(change));
   }
 
-  /** Prints the fields that a leadership transfer has in common with a promotion. */
+  /**
+   * Prints the result of a leadership transfer, using the same JSON field names as the result of a
+   * promotion.
+   */
   private void print(String from, String to, String message) {
     if (output().json()) {
       var fields = Json.fields().add("from", from).add("to", to).add("done", !dryRun);

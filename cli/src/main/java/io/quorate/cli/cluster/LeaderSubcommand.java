@@ -71,7 +71,8 @@ abstract class LeaderSubcommand extends ClientCommand {
     }
   }
 
-  // A later term also counts: the requested change succeeded and another one followed.
+  // Returns whether the cluster accepts writes in the new leader's term or a later one. A later
+  // term means that the requested leader change succeeded and was followed by another.
   private static boolean isWritable(Admin admin, LeaderChange change) {
     try {
       var status = admin.status();

@@ -10,7 +10,8 @@ import java.time.Duration;
 
 /** Base class for commands that change the cluster's membership or a member's role. */
 abstract class MembershipSubcommand extends ClientCommand {
-  // A new node may need a full sync before the change can complete.
+  // The default timeout is long, because a new node may need a full sync before the membership
+  // change can complete.
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   abstract MembershipChange change(Admin admin);

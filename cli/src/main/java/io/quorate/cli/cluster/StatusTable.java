@@ -68,7 +68,7 @@ final class StatusTable {
     return status
         .writeQuorum()
         .filter(quorum -> quorum.mode() == ReplicationMode.SYNC)
-        .map(quorum -> "; every write on %d members".formatted(quorum.members()))
+        .map(quorum -> "; each write waits for %d members".formatted(quorum.members()))
         .orElse("");
   }
 
@@ -96,7 +96,7 @@ final class StatusTable {
                 ? "; once the replicas have caught up, each write waits for %d members"
                     .formatted(quorum.desiredMembers())
                 : "; unreplicated writes are lost if the primary fails")
-        : "writable, every write on %d members".formatted(quorum.members());
+        : "writable, each write waits for %d members".formatted(quorum.members());
   }
 
   private static Table nodes(ClusterStatus status) {

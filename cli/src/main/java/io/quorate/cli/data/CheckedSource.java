@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each document of an import against its collection. The server would reject a whole batch
- * without knowing the position in the file, and cannot tell that a vector ended up in the metadata.
- * Not thread-safe.
+ * Validates each imported document against the collection's options before it is sent. The server
+ * would reject a whole batch without knowing the position in the file, and cannot detect a vector
+ * that was mistakenly imported as metadata. Not thread-safe.
  */
 final class CheckedSource implements DocumentSource {
   private final DocumentSource source;
@@ -30,7 +30,7 @@ final class CheckedSource implements DocumentSource {
     this.options = options;
   }
 
-  /** Returns how many documents had no vector although the collection has vectors. */
+  /** Returns how many documents had no vector although the collection is configured for vectors. */
   long withoutVector() {
     return withoutVector;
   }

@@ -98,7 +98,8 @@ final class DocImport extends ClientCommand {
   private boolean failed;
 
   /**
-   * Whether the collection was dropped during the import, along with the documents already written.
+   * Whether the collection was dropped during the import, which also deleted the documents imported
+   * so far.
    */
   private boolean collectionDropped;
 

@@ -40,8 +40,8 @@ final class DocumentParser {
   }
 
   /**
-   * Returns the fields of a JSON object. Rejects nested objects, as the HTTP API does, because they
-   * would be read back in a different shape.
+   * Returns the fields of a JSON object. Rejects nested objects, as the HTTP API does, because
+   * metadata is flat and a later read would not return the same structure.
    */
   private static Map<String, ?> flat(String label, @Nullable Object json) {
     var fields = object(label, json);
@@ -89,7 +89,8 @@ final class DocumentParser {
     if (fields.containsKey("vector_omitted")) {
       throw invalid(
           location,
-          "was read without its vector, which writing it back would erase; query with --vectors");
+          "comes from a query that omitted the vector, so importing it would erase the stored"
+              + " vector; query with --vectors");
     }
     var unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(List.of("id", "metadata", "vector"));

@@ -52,8 +52,8 @@ interface DocumentSource extends Closeable {
     /** One JSON document per line: {@code {"id", "metadata", "vector"}}. */
     JSONL,
     /**
-     * A sequence of vectors, each a dimension followed by its components, all 4 bytes and
-     * little-endian.
+     * A sequence of vectors. Each vector is stored as its dimension followed by its components, all
+     * as 4-byte little-endian numbers.
      */
     FVECS,
     /**

@@ -38,7 +38,7 @@ final class ImportJournal {
         return new Checkpoint(pairs, checksum);
       }
     } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
-      // Reported below.
+      // An invalid file is reported by the exception below.
     }
     throw CommandFailure.failed(
         file.get() + " is not a valid import progress file; use --restart to start over");

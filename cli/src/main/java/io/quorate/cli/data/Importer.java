@@ -126,8 +126,8 @@ final class Importer {
   }
 
   /**
-   * Waits for the in-flight puts after a malformed line or a failed put, and advances the resume
-   * point up to the first failure.
+   * Waits for the puts that are still in flight after a malformed line or a failed put. Advances
+   * the resume point past those that succeeded, stopping at the first one that failed.
    */
   private void drainInFlight() {
     for (var pending : inFlight) {

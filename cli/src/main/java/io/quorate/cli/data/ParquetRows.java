@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads documents from a Parquet file. One column holds the IDs and one the vectors; the other
- * columns, and the fields of a struct column named {@code metadata}, become metadata. It uses the
- * column API because the row API needs many times the memory.
+ * columns, and the fields of a struct column named {@code metadata}, become metadata. This class
+ * uses the Parquet library's column API, which needs far less memory than its row API.
  */
 final class ParquetRows implements DocumentSource {
   /** The number of rows per batch. The reader keeps several batches of each column in memory. */
@@ -122,7 +122,10 @@ final class ParquetRows implements DocumentSource {
     }
   }
 
-  /** Returns the column that an option names, or else the default column if it exists. */
+  /**
+   * Returns the column with the name given in {@code option} or, if the option is not set, the
+   * column {@code defaultName}. Returns null if that default column does not exist.
+   */
   private @Nullable Column find(@Nullable String option, String defaultName) {
     var wanted = option == null ? defaultName : option;
     var found = columns.stream().filter(column -> column.path.equals(wanted)).toList();
@@ -256,7 +259,7 @@ final class ParquetRows implements DocumentSource {
     /** The metadata field that the column becomes. */
     private final String name;
 
-    /** The name by which options select the column. */
+    /** The name that refers to this column in {@code --id-column} and {@code --vector-column}. */
     private final String path;
 
     private final boolean inMetadataStruct;
@@ -283,7 +286,7 @@ final class ParquetRows implements DocumentSource {
 
     /**
      * Returns whether the column holds scalars or flat lists. Maps and structs are unsupported,
-     * because their values are meaningless without the names of their parts.
+     * because their values would be meaningless without their keys or field names.
      */
     private boolean isValueOrList() {
       var parent =

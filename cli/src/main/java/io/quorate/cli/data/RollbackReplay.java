@@ -84,7 +84,7 @@ final class RollbackReplay extends RollbackSubcommand {
     for (var rollback : rollbacks) {
       if (hasNoRecords(rollback)) continue; // do not mark an empty rollback as replayed
       try {
-        var records = new AtomicLong(); // excludes records that are newer on another node
+        var records = new AtomicLong(); // excludes records superseded on another node
         client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
         var notReplayed =
             allowUnverified
@@ -95,7 +95,7 @@ final class RollbackReplay extends RollbackSubcommand {
         skipped.addAll(notReplayed);
       } catch (QuorateException | IllegalArgumentException e) {
         errors.add(
-            "Replay of %s from %s did not finish and can be repeated: %s"
+            "Replay of %s from %s did not finish and can be retried: %s"
                 .formatted(rollback.name(), rollback.node(), e.getMessage()));
       }
     }
@@ -119,7 +119,7 @@ final class RollbackReplay extends RollbackSubcommand {
           "no lost write was found for %s; `quorate rollback show NAME` lists the keys and documents of a rollback"
               .formatted(String.join(", ", wanted)));
     }
-    for (var record : found) { // write only after all were found
+    for (var record : found) { // write only once all requested records are found
       try {
         client.replication().replay(record);
         written++;

@@ -18,8 +18,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * Base class for commands that operate on one named rollback or on all rollbacks that have not been
- * replayed.
+ * Base class for commands that operate on rollbacks, the sets of writes that a node discarded and
+ * saved after a failover or restore. A command selects one rollback by name, or all that have not
+ * been replayed.
  */
 abstract class RollbackSubcommand extends ClientCommand {
   @Parameters(
@@ -64,7 +65,10 @@ abstract class RollbackSubcommand extends ClientCommand {
     return selected;
   }
 
-  /** Returns one warning for each incomplete rollback, however many nodes have it. */
+  /**
+   * Returns a warning for each rollback that may be missing some lost writes. A rollback that
+   * several nodes have gets only one warning.
+   */
   static List<String> incompleteWarnings(List<Rollback> rollbacks) {
     var nodes = new TreeMap<String, List<String>>();
     for (var each : rollbacks) {
@@ -75,7 +79,7 @@ abstract class RollbackSubcommand extends ClientCommand {
     return nodes.entrySet().stream()
         .map(
             each ->
-                "Rollback %s may not list every lost write: the log on %s did not reach back to the point where the histories diverged."
+                "Rollback %s may not list every lost write: the log on %s no longer contained the point where the histories diverged."
                     .formatted(each.getKey(), String.join(", ", each.getValue())))
         .toList();
   }
@@ -164,7 +168,10 @@ abstract class RollbackSubcommand extends ClientCommand {
     return Json.text(document.metadata());
   }
 
-  /** Returns why replay skips the record; empty if it is written or need not be. */
+  /**
+   * Returns the reason why a replay skips the rolled-back record, or an empty string if the record
+   * can be replayed or needs no replay.
+   */
   static String reason(RolledBackRecord record) {
     return switch (record.status()) {
       case READY, NOT_NEEDED -> "";

@@ -89,7 +89,7 @@ final class TsvText {
       try {
         return HexFormat.fromHexDigits(cell, index + 2, index + 4);
       } catch (NumberFormatException e) {
-        // Reported below.
+        // Invalid digits are reported by the exception below.
       }
     }
     throw new IllegalArgumentException("\\x needs two hexadecimal digits");

@@ -6,7 +6,7 @@ import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats, by key, the uncommitted writes that a recovery will commit. */
+/** Formats the uncommitted writes that {@code quorate recover} would commit, grouped by key. */
 public final class UncommittedOutput {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 

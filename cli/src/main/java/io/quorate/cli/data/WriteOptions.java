@@ -30,8 +30,9 @@ final class WriteOptions {
   }
 
   /**
-   * Returns a view of {@code kv} for puts that are recorded as complete, as in an import. Such puts
-   * are acknowledged before commit only if the user explicitly requested the primary concern.
+   * Returns a view of {@code kv} whose puts wait for the commit unless the user chose another write
+   * concern. An import uses this view because it does not repeat a put that it has recorded as
+   * done.
    */
   Kv applyCommittedTo(Kv kv) {
     return kv.withWriteConcern(

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the AOT cache for common CLI commands during the build. The arguments are the options of
- * the JVM to record. That JVM runs only the commands, because every command later loads the entire
- * cache; the single-node cluster that they use runs in a separate process.
+ * Records the AOT cache for common CLI commands during the build. The arguments are the options for
+ * the JVM that is recorded. The single-node cluster that the commands use runs in a separate
+ * process, which keeps server classes out of the cache that every command loads.
  */
 public final class CommandTraining {
   private static final List<String> COMMANDS =

@@ -17,6 +17,6 @@ public final class StartCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
     var timeout = root().timeoutOr(Duration.ofSeconds(30));
-    return cluster.startAndAwait(node, timeout) ? "started" : "was running already";
+    return cluster.startAndAwait(node, timeout) ? "started" : "was already running";
   }
 }

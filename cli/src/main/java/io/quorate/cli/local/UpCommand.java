@@ -267,7 +267,7 @@ public final class UpCommand extends Subcommand {
   private void requireUnchanged(String key, String before, String now) {
     if (!before.equals(now)) {
       throw usage(
-          "the data in %s was created with %s \"%s\", which a setting cannot change to \"%s\""
+          "the data in %s was created with %s \"%s\" and cannot be changed to \"%s\""
               .formatted(data.path(), key, before, now));
     }
   }
@@ -325,8 +325,8 @@ public final class UpCommand extends Subcommand {
                       node.grpc(),
                       node.http(),
                       node.pid(),
-                      // Omit the roles of primary and replicas, which may have changed since
-                      // creation.
+                      // Do not label nodes as primary or replica, because a promotion may have
+                      // changed these roles.
                       node.intended() == IntendedRole.WITNESS
                               || (node.intended() == IntendedRole.LEARNER
                                   && !file.mode().equals(ClusterFile.PRIMARY_REPLICA))

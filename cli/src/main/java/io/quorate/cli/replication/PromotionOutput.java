@@ -13,8 +13,9 @@ public final class PromotionOutput {
   private PromotionOutput() {}
 
   /**
-   * Prints the plan to stderr, runs the promotion and prints its result. In JSON mode, the plan is
-   * not printed, so an error that includes it is left intact.
+   * Prints the plan to stderr, runs the promotion and prints its result. If the promotion is
+   * rejected, the error message omits the plan, except in JSON mode, where the plan was not
+   * printed.
    */
   public static void execute(
       Output output, PromotionResult plan, Supplier<PromotionResult> promotion) {
@@ -27,8 +28,8 @@ public final class PromotionOutput {
   }
 
   /**
-   * Removes an already printed plan from a rejection. A plan that has changed in the meantime is
-   * kept.
+   * Removes the promotion plan from a rejection's message, because the user has just seen it.
+   * Returns the rejection unchanged if it contains a different plan.
    */
   static UnsafeOperationException withoutPlan(UnsafeOperationException rejection, String plan) {
     var details = rejection.details();

@@ -255,7 +255,9 @@ class DataCommandsTest {
             });
   }
 
-  /** The files were written by pyarrow, compressed with Snappy and Zstandard. */
+  /**
+   * The Parquet test files were written by pyarrow and are compressed with Snappy and Zstandard.
+   */
   @Test
   void importsParquetColumnsAsDocumentFields() throws Exception {
     runOk("collection", "create", "c", "--dimension", "2");

@@ -50,7 +50,10 @@ public final class ErrorTables {
 
   private ErrorTables() {}
 
-  /** Returns the table of the codes in error.proto, and of how each API reports them. */
+  /**
+   * Returns a Markdown table of the error codes in error.proto, which shows how each API reports
+   * them.
+   */
   public static String codes() throws IOException {
     var proto = Files.readString(ROOT.resolve("proto/src/main/proto/quorate/v1/error.proto"));
     var start = proto.indexOf("enum ErrorCode");

@@ -103,7 +103,9 @@ public final class MetricTable {
     }
   }
 
-  /** Returns an implementation of the methods that the meters call. */
+  /**
+   * Returns a stub of the given interface that implements only the methods that the metrics call.
+   */
   private static <T> T stub(Class<T> type) {
     return type.cast(
         Proxy.newProxyInstance(

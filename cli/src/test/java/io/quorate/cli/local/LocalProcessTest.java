@@ -92,8 +92,8 @@ class LocalProcessTest {
   }
 
   /**
-   * When a node exits during startup, {@code up} stops the others using descriptions that it
-   * obtained before they had PIDs.
+   * When a node exits during startup, {@code up} must stop the other nodes, although its {@code
+   * LocalNode} objects for them predate their start and have no PIDs.
    */
   @Test
   void aNodeThatWasLookedUpBeforeItsStartIsStopped() throws Exception {
@@ -126,7 +126,10 @@ class LocalProcessTest {
     }
   }
 
-  /** The command line can be unreadable while the launcher process executes the JVM. */
+  /**
+   * A process's command line can be unreadable while the launcher is executing the JVM, so the
+   * start time alone must identify the node.
+   */
   @Test
   void identifiesANodeByStartTimeWithoutItsCommandLine() throws Exception {
     var node = ClusterFile.load(directory).orElseThrow().nodes().getFirst();

@@ -77,7 +77,7 @@ class ReplicationPromoteTest {
       assertUnchanged(1, List.of(outsider));
       assertExit(ExitCode.REFUSED, "n1 is already the primary", promote(n2, "n1"));
       if (Files.getFileStore(directory).getUsableSpace()
-          < 1L << 40) { // 1 TiB is the setting's maximum
+          < 1L << 40) { // the free-space setting allows at most 1 TiB
         assertExit(
             ExitCode.REFUSED, "n3 cannot be the primary: its disk is full", promote(n1, "n3"));
       }
@@ -143,8 +143,8 @@ class ReplicationPromoteTest {
   }
 
   /**
-   * Asserts that the members are unsealed and still in the given epoch, and that the first member
-   * is the primary.
+   * Asserts that no promotion has taken effect: the members are still in the given epoch, none has
+   * stopped accepting entries, and the first one is the primary.
    */
   private void assertUnchanged(long epoch, List<String> members) {
     for (var member : members) {

@@ -208,7 +208,8 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   @Override
   public PromotionResult restore(
       RestorePoint backup, Consumer<Map<String, ResyncStatus>> progress) {
-    planRestore(backup); // fail before any node copies data
+    // Validate the backup first, so that an unusable one fails before any node copies data.
+    planRestore(backup);
     var nodes =
         status().nodes().stream()
             .filter(node -> node.reachable() && node.role() != NodeStatus.Role.WITNESS)

@@ -10,7 +10,10 @@ final class Attempt {
   final Connection connection;
   final long startNanos;
 
-  /** The {@link System#nanoTime} at which the response is overdue. Extended each time it passes. */
+  /**
+   * The {@link System#nanoTime} at which the response counts as overdue. Whenever this time is
+   * reached without a response, it is moved further into the future.
+   */
   long overdueAtNanos;
 
   /** Whether the call has completed, so that this attempt's response is no longer needed. */

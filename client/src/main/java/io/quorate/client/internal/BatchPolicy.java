@@ -3,11 +3,12 @@ package io.quorate.client.internal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether to delay a frame so that more requests can be batched into it.
+ * Decides whether to delay a frame (one message on the gRPC stream) so that more requests can be
+ * batched into it.
  *
- * <p>A node spends far more on each frame than on each request within a frame. A node that is
- * already responding slowly is therefore better served by a few large frames; sending requests one
- * at a time would slow it down further.
+ * <p>A node spends far more CPU time on each frame than on each request within a frame. A node that
+ * is already responding slowly is therefore better served by a few large frames; sending requests
+ * one at a time would slow it down further.
  */
 final class BatchPolicy {
   /**

@@ -25,9 +25,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * Sends a long list as a sequence of requests. Count and size are limited up front. The work that a
- * request causes depends on stored data, so a batch that the server rejects as too large is halved
- * and sent again. Each instance is used once.
+ * Sends a long list as a sequence of requests. Each batch is limited in item count and in bytes.
+ * The server also limits the work per request, which depends on stored data and cannot be
+ * predicted, so a batch that the server rejects as too large is halved and sent again. Each
+ * instance is used once.
  *
  * @param <T> an item of the list
  * @param <R> the result of one request
@@ -130,7 +131,9 @@ final class Batches<T, R> {
   private void succeeded(List<T> batch, R result) {
     results.add(result);
     done += batch.size();
-    limit = Math.min(maxItems, limit + limit / 8 + 1); // grow back: costly items may be rare
+    // Increase the batch size again after a success, because the expensive items that made it
+    // shrink may be rare.
+    limit = Math.min(maxItems, limit + limit / 8 + 1);
   }
 
   private void shrinkOrThrow(List<T> batch, QuorateException failure) {
@@ -145,7 +148,7 @@ final class Batches<T, R> {
       throw failure;
     }
     throw KvCalls.incomplete(
-        "the first %d of %d items were applied; repeat the call to apply the rest"
+        "the first %d of %d items were applied; retry the call to apply the rest"
             .formatted(applied, items.size()),
         failure);
   }

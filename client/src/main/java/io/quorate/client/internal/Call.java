@@ -43,7 +43,10 @@ final class Call {
   /** The time of the next retry, in nanoseconds after {@link #started}. */
   long retryAt = NEVER;
 
-  /** Whether a new leader or a reconnected node may trigger the retry before {@link #retryAt}. */
+  /**
+   * Whether the call may be retried before {@link #retryAt} if a new leader becomes known or a node
+   * reconnects.
+   */
   boolean wakeable;
 
   @Nullable Session session;

@@ -103,8 +103,8 @@ final class CallDispatcher implements Connection.Events {
         drainClosed();
       }
     } catch (Throwable e) {
-      // The caller gets this exception, so the call must not be sent when a later call wakes the
-      // event loop.
+      // This exception propagates to the caller, so cancel the queued call. Otherwise it would
+      // still be sent the next time the event loop wakes up.
       var unused = scope.cancel();
       drainScheduled.set(false);
       throw e;
@@ -236,7 +236,8 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Immediately retries all wakeable calls, after a node has connected or a new leader is known.
+   * Retries waiting calls without waiting out their backoff, if they allow that. Called when a node
+   * has connected or a new leader is known.
    */
   private void wakeAll() {
     for (var call : List.copyOf(waiting)) {
@@ -408,7 +409,9 @@ final class CallDispatcher implements Connection.Events {
       finish(call, CallFailure.rejected(call, error, replicated));
     } else if (error.getCode() == ErrorCode.OVERLOADED) {
       if (replicated && call.session != null) {
-        call.session.abandonBlockingUnknowns(); // unacknowledged results fill the session
+        // The session has reached the server's limit of retained results. Free space by giving up
+        // on calls with an unknown outcome.
+        call.session.abandonBlockingUnknowns();
       }
       onOverloaded(call, error);
     } else if (isRedirect(call, attempt, error)) {
@@ -435,7 +438,9 @@ final class CallDispatcher implements Connection.Events {
       return;
     }
     if (call.isWrite()) {
-      call.lastNode = null; // all writes reach the leader; only reads should switch nodes
+      // Retry the write on the same node. Every write ends up at the leader, so switching nodes
+      // would not avoid the overload.
+      call.lastNode = null;
     }
     park(call, retries.delayAfterOverload(call, retryAfterNanos), false);
   }

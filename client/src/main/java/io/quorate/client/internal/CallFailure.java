@@ -35,8 +35,8 @@ record CallFailure(QuorateException exception) {
     if (reported == io.quorate.proto.v1.Outcome.APPLIED) {
       return Outcome.APPLIED;
     }
-    // A result recorded in the session applies to every attempt with this sequence number. Any
-    // other error describes only one attempt.
+    // A result that the server recorded in the client's session is final for all attempts of this
+    // write. Any other error describes only one attempt.
     var recorded =
         switch (code) {
           case ABANDONED, PRECONDITION_FAILED -> true;

@@ -30,7 +30,8 @@ final class CallScope {
   }
 
   /**
-   * Restarts the timeout between the chunks of a delete, so that it finishes however large it is.
+   * Restarts the timeout. A delete that runs in chunks calls this between chunks, so that a large
+   * delete does not time out while it is making progress.
    */
   void restartTimeout() {
     deadline = System.nanoTime() + timeout;

@@ -142,7 +142,8 @@ final class ClientContext {
       try {
         return get(result, scope);
       } catch (InterruptedException interrupted) {
-        // The event loop completes a cancelled call promptly and reports its outcome.
+        // Cancel the call. The event loop then completes it promptly and reports whether it was
+        // applied.
         context.calls.cancel(scope);
         try {
           return result.join();
@@ -178,7 +179,9 @@ final class ClientContext {
       } catch (ExecutionException failed) {
         throw withCallerStack(failed);
       } catch (TimeoutException e) {
-        if (scope.deadline() == deadline) { // otherwise the timeout was restarted
+        // Time out only if the deadline is unchanged. A chunked call may have restarted its timeout
+        // meanwhile.
+        if (scope.deadline() == deadline) {
           throw stalled(scope.current());
         }
       }

@@ -43,8 +43,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   static final String OUTDATED_EPOCH = "the node is in an outdated epoch";
 
   /**
-   * How long a connection counts as busy after being handed to a caller, which gives the caller
-   * time to start its unary call.
+   * How long a connection counts as busy after a thread has obtained it for a unary gRPC call. This
+   * gives the thread time to start the call.
    */
   private static final long HAND_OUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -279,7 +279,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     }
     for (var reply : frame.getRepliesList()) {
       if (reply.hasWrite() && reply.getWrite().getToken().getEpoch() < identity.epoch()) {
-        close(OUTDATED_EPOCH); // may be lost; resend to the new primary
+        // A write acknowledged in an older epoch may be lost. Close the connection so that the
+        // write is resent to the new primary.
+        close(OUTDATED_EPOCH);
         return;
       }
       var attempt = sent.remove(reply.getId());
@@ -288,7 +290,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
       }
     }
     if (flushDelayed) {
-      flush(); // fewer requests are in flight now
+      // These responses reduced the number of requests in flight, so the delayed frame may be ready
+      // to send.
+      flush();
     }
   }
 

@@ -92,8 +92,8 @@ final class Decode {
   }
 
   /**
-   * Converts the result of an applied operation. Rejections are turned into exceptions before this
-   * point.
+   * Converts the protobuf result of an applied operation. The caller must already have turned a
+   * rejection into an exception.
    */
   static OpResult result(OperationResult result) {
     return switch (result.getKindCase()) {

@@ -61,8 +61,8 @@ final class DeleteFilters {
   }
 
   /**
-   * Returns whether the filter contains an empty {@code $all}. That only tests whether the field
-   * exists, so the clause or its negation may match every document.
+   * Returns whether the filter contains an {@code $all} operator with an empty list. Such a clause
+   * only tests whether the field exists, so the clause or its negation may match every document.
    */
   private static boolean hasEmptyAll(Fields filter) {
     return filter.getFieldsList().stream()

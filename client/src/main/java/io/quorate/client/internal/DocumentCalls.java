@@ -294,7 +294,8 @@ record DocumentCalls(KvCalls kv, String name) {
             .setFilter(DeleteFilters.encode(filter))
             .setLimit(1000)
             .setIdsOnly(true);
-    // A weaker consistency level could miss recently written documents.
+    // Query the IDs with linearizable reads, because a weaker level could miss recently written
+    // documents.
     var linearizable = callOptions.with(Consistency.LINEARIZABLE);
     return delete(linearizable, query, NONE_DELETED, scope);
   }

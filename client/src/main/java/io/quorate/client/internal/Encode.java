@@ -38,8 +38,8 @@ final class Encode {
   }
 
   /**
-   * A marker for the "committed" write concern. It is never sent: the request omits the concern and
-   * does not accept an acknowledgment before commit.
+   * A client-side marker for the "committed" write concern. The marker is never sent. Instead, the
+   * request omits the concern and tells the leader not to acknowledge the write before it commits.
    */
   static final Concern COMMITTED = Concern.newBuilder().setKind(Concern.Kind.DEFAULT).build();
 
@@ -49,7 +49,8 @@ final class Encode {
    */
   static @Nullable Concern concern(WriteConcern concern) {
     if (concern.equals(WriteConcern.DEFAULT)) {
-      return null; // older nodes treat a missing concern as majority
+      // Omit the concern from the request. Older Quorate servers interpret that as a majority.
+      return null;
     }
     var kind =
         switch (concern.kind()) {

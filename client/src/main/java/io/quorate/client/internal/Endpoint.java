@@ -35,8 +35,8 @@ final class Endpoint {
   boolean member;
 
   /**
-   * Whether this is a seed address that reaches a member whose advertised address is not connected.
-   * The seed address is used in its place.
+   * Whether this seed address is used in place of a member's advertised address, because it reaches
+   * the same node and the advertised address is not connected.
    */
   boolean substitute;
 
@@ -46,7 +46,10 @@ final class Endpoint {
   /** Whether a DNS lookup is in progress, after which a connection will be opened. */
   boolean resolving;
 
-  /** The number of consecutive connection failures or ejections. */
+  /**
+   * The number of consecutive times that the connection failed, or was closed because the node was
+   * unresponsive.
+   */
   int failures;
 
   /** The number of consecutive connection attempts that timed out. */

@@ -44,10 +44,13 @@ final class Failures {
       Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Error NO_ERROR = Error.getDefaultInstance();
 
-  /** The part of Netty's error message that shows "HTTP/" in place of the first HTTP/2 frame. */
+  /**
+   * The text in Netty's error message when the peer responds with HTTP/1 instead of HTTP/2. The
+   * hexadecimal bytes spell "HTTP/".
+   */
   private static final String HTTP_1_RESPONSE = "first 5 bytes: 485454502f";
 
-  /** The default distance from a node's client port to its HTTP port. */
+  /** The default difference between a node's HTTP port number and its client port number. */
   private static final int HTTP_PORT_OFFSET = 2;
 
   private Failures() {}

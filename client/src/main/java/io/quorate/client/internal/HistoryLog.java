@@ -166,8 +166,8 @@ final class HistoryLog implements AutoCloseable {
   }
 
   /**
-   * Returns the result of a transaction that was applied although its write concern was not met, or
-   * null for any other failure.
+   * Extracts the transaction's result from a failure that only reports an unmet write concern, in
+   * which case the transaction was still applied. Returns null for any other failure.
    */
   private static @Nullable TransactionResult resultOfUnmetConcern(@Nullable Throwable failure) {
     return failure != null
@@ -193,7 +193,9 @@ final class HistoryLog implements AutoCloseable {
     }
 
     void failed(@Nullable Throwable failure) {
-      recordFailOrInfo(recorded, failure); // never ok: the branch taken is unknown
+      // Never record the operation as successful, because it is unknown which branch of the
+      // transaction ran.
+      recordFailOrInfo(recorded, failure);
       recordFailOrInfo(leaseExpiry, failure);
     }
   }
@@ -226,7 +228,8 @@ final class HistoryLog implements AutoCloseable {
     } else if (result instanceof OpResult.Put put) {
       recorded.ok(written(version(put.createIndex(), put.version()), write));
     } else if (result instanceof OpResult.DeleteRange range && range.more()) {
-      recorded.info(); // unknown which keys were deleted
+      // The range was only partly deleted, so record an unknown outcome for its keys.
+      recorded.info();
     } else {
       recorded.ok(written(null, write));
     }
@@ -246,7 +249,10 @@ final class HistoryLog implements AutoCloseable {
     return recorder.invoke(OperationKind.DELETE_RANGE, null, List.of(text(start), text(end)));
   }
 
-  /** Records a delete that models lease expiry, which may remove the key at any time. */
+  /**
+   * Records a delete of the key in the history to model the expiry of its lease, which may happen
+   * at any time.
+   */
   private RecordedOperation leaseExpiry(Bytes key) {
     return invoke(OperationKind.DELETE, key, null);
   }

@@ -24,7 +24,10 @@ public final class HttpEmbedder implements Embedder {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The default limit of Text Embeddings Inference, the lowest among common servers. */
+  /**
+   * The maximum number of texts per request. This is the default limit of Hugging Face's Text
+   * Embeddings Inference server, the lowest among common embedding servers.
+   */
   private static final int BATCH_SIZE = 32;
 
   private static final int MAX_RETRIES = 5;
@@ -32,10 +35,14 @@ public final class HttpEmbedder implements Embedder {
   private static final long MAX_RETRY_AFTER_MS = 60_000;
   private static final Set<Integer> TRANSIENT = Set.of(429, 502, 503, 504);
 
-  /** Statuses for input that is too long; llama.cpp uses 500. */
+  /**
+   * The HTTP status codes with which embedding servers reject input that is too long; llama.cpp
+   * uses 500.
+   */
   private static final Set<Integer> INPUT_REJECTED = Set.of(400, 413, 422, 500);
 
-  // By default the JDK asks for an upgrade to h2c, and uvicorn with httptools then drops the body.
+  // Use HTTP/1.1. By default the JDK client requests an upgrade to cleartext HTTP/2, which makes
+  // some servers (uvicorn with httptools) drop the request body.
   private final HttpClient http =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -68,7 +75,10 @@ public final class HttpEmbedder implements Embedder {
     return List.copyOf(vectors);
   }
 
-  /** Appends the vectors of a batch to those of all earlier texts. */
+  /**
+   * Embeds a batch of texts and appends the results to {@code vectors}. If the server rejects the
+   * input, the batch is split in half and retried.
+   */
   private void embed(List<String> batch, List<float[]> vectors)
       throws IOException, InterruptedException {
     var response = sendWithRetries(request(batch));

@@ -39,7 +39,9 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
       copy(nodes, progress);
       return new PromotionCalls(unary, timeout).send(request().setAcceptLoss(true));
     } catch (QuorateException failure) {
-      if (failure.outcome() == Outcome.NOT_APPLIED) { // otherwise the copy may be needed
+      // Discard the downloaded backup only if the restore definitely did not happen. Otherwise the
+      // nodes may still need it.
+      if (failure.outcome() == Outcome.NOT_APPLIED) {
         nodes.forEach(node -> sendResync(node, ResyncRequest.newBuilder().setDiscard(true)));
       }
       throw failure;
@@ -64,7 +66,9 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
                 Outcome.NOT_APPLIED,
                 "interrupted before the restore started"));
       }
-      for (var node : nodes) { // poll finished nodes too, or they discard their copy
+      // Keep polling nodes that have finished, because a node that is no longer polled discards its
+      // copy of the backup.
+      for (var node : nodes) {
         copies.computeIfPresent(
             node.name(),
             (id, last) -> {

@@ -167,7 +167,7 @@ class KvCalls {
    */
   static QuorateException partiallyDeleted(String deleted, Throwable failure) {
     return incomplete(
-        deleted + " had been deleted before the call failed; repeat the call to delete the rest",
+        deleted + " had been deleted before the call failed; retry the call to delete the rest",
         failure);
   }
 
@@ -327,7 +327,9 @@ class KvCalls {
         .whenComplete(
             (found, failure) -> {
               resetTokenIfLost(sent, read, failure);
-              scope.clearCurrent(); // a prefetched page may be held for long
+              // Release the raw response, because a prefetched page may keep this scope alive for a
+              // long time.
+              scope.clearCurrent();
             });
   }
 

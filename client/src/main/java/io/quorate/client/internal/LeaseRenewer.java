@@ -35,9 +35,9 @@ final class LeaseRenewer implements LeaseKeepAlive {
     this.leases = leases;
     this.lease = lease;
     this.revokeOptions = callOptions;
-    // Cap the timeout so that there is time for another renewal if one fails. Use the default
-    // write concern so that a renewal does not wait for an unavailable member, which it does not
-    // need.
+    // Cap the renewal timeout so that there is time for another attempt before the lease expires.
+    // Use the default write concern, because a stronger one could make the renewal wait for an
+    // unavailable member.
     var third = lease.ttl().dividedBy(3);
     var capped = callOptions.timeout().compareTo(third) > 0 ? callOptions.with(third) : callOptions;
     this.callOptions = capped.with(WriteConcern.DEFAULT);

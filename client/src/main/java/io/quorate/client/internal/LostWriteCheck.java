@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Detects acknowledged writes that were lost in a failover. After an epoch change, or after a
  * leader change that follows a tentative put (one acknowledged before commit), new calls are held
  * until the client has verified that its last acknowledged write still exists. If the write is
- * gone, one of the held calls fails with {@link WriteLostException} and has no effect. Confined to
- * the event loop.
+ * gone, one of the waiting calls fails with {@link WriteLostException} and has no effect. Confined
+ * to the event loop.
  */
 final class LostWriteCheck {
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("?");
@@ -34,7 +34,10 @@ final class LostWriteCheck {
   /** The highest term that any node has reported. */
   private long term;
 
-  /** The session token at the time when the client last lost its connection to the leader. */
+  /**
+   * The highest log position that the client had seen when it last lost its connection to the
+   * leader.
+   */
   private @Nullable ConsistencyToken leaderLostAt;
 
   LostWriteCheck(CallDispatcher calls, SessionToken token, ClusterIdentity identity) {
@@ -65,8 +68,8 @@ final class LostWriteCheck {
   }
 
   /**
-   * Like {@link #holdIfUnverified(Call)}, for a read whose response has arrived. The response may
-   * come from a new leader that does not have a tentative put.
+   * Like {@link #holdIfUnverified(Call)}, but for a read whose response has already arrived. The
+   * response may come from a new leader that lacks a put that was acknowledged before commit.
    */
   boolean holdReadIfUnverified(Call read) {
     return holdIfUnverified(read, unverifiedTentative());
@@ -101,9 +104,9 @@ final class LostWriteCheck {
   }
 
   /**
-   * Returns whether a call is subject to the check. Exempt are writes that may already have been
-   * sent, reads that allow stale data, and lease operations, whose errors a lease renewer would
-   * swallow.
+   * Returns whether a call must wait for the lost-write check. Writes that may already have been
+   * sent are exempt, as are reads that allow stale data. So are lease operations, because a
+   * background lease renewer would hide the error from the application.
    */
   private static boolean isSubjectToCheck(Call call) {
     if (call.request instanceof Request.Write write) {
@@ -147,20 +150,24 @@ final class LostWriteCheck {
     if (cause instanceof WriteLostException lost) {
       var firstPending = waiting.stream().filter(call -> !call.done).findFirst();
       if (firstPending.isEmpty()) {
-        return; // the next call repeats the check and gets the error
+        // No call is waiting to receive the error. The next call runs the check again and reports
+        // the lost write.
+        return;
       }
       token.forget(write, identity.epoch());
       calls.sessions().forget();
       calls.fail(firstPending.get(), lost);
     } else if (cause != null && isPermanent(cause) && token.isTentative(write)) {
-      // The check was inconclusive, so the next call repeats it.
+      // The check could not determine whether the write survived, so the next call runs it again.
       waiting.forEach(call -> calls.fail(call, ClientContext.withCallerStack(cause)));
       return;
     } else if (response == null
         ? isPermanent(cause)
         : response.connection().epoch() >= identity.epoch()) {
       token.markVerified(write);
-    } else { // inconclusive if from the old epoch
+    } else {
+      // A transient error or a response from an older epoch does not show whether the write
+      // survived, so check again.
       waiting.forEach(calls::attemptSoon);
       return;
     }

@@ -42,8 +42,8 @@ final class Members {
   private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
 
   /**
-   * How long connections in the old epoch stay open after an epoch change. Members enter a new
-   * epoch at nearly the same time.
+   * How long the client keeps its connections to nodes that are still in the previous epoch. This
+   * gives them time to switch, since all members enter a new epoch at nearly the same time.
    */
   private static final long EPOCH_GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -180,8 +180,8 @@ final class Members {
       onDisconnected(node, error);
       return;
     }
-    // Each attempt starts from scratch, so the timeout must grow in case the network is slow or
-    // this machine is busy.
+    // Each connection attempt starts from scratch, so later attempts get a longer timeout in case
+    // the network is slow or this machine is busy.
     var connectTimeoutMs = connectTimeoutMs(node);
     Connection connection;
     try {
@@ -235,8 +235,8 @@ final class Members {
     log.debug("{} is down: {}", node, reason);
     node.downReason = reason;
     node.connection = null;
-    // Count the failure as a timeout after half of the connect timeout, which is when the
-    // transport gives up.
+    // The transport gives up on an address after half of the connect timeout, so a connection
+    // attempt that fails after that long counts as a timeout.
     if (node.connectStartNanos != 0
         && System.nanoTime() - node.connectStartNanos
             >= TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs(node) / 2)) {
@@ -281,8 +281,8 @@ final class Members {
   }
 
   /**
-   * Marks a node as suspect because a response is overdue. The node is pinged and avoided until it
-   * responds, and is ejected if it does not.
+   * Marks a node as suspect because a response is overdue. The client pings the node and avoids it
+   * until it responds, and closes the connection if it does not.
    */
   void suspect(Endpoint node) {
     var connection = node.connection;
@@ -446,9 +446,9 @@ final class Members {
   }
 
   /**
-   * Returns the error from a node of a different cluster if waiting is pointless: no node of this
-   * cluster is connected, and the unreachable nodes have had time to restart. Returns null
-   * otherwise.
+   * Returns the "wrong cluster" error that a node has sent, if further retries are pointless: no
+   * node of the client's own cluster is connected, and the unreachable nodes have had time to
+   * restart. Returns null otherwise.
    */
   @Nullable Error wrongClusterError() {
     if (nodes.values().stream().anyMatch(Endpoint::isUp)) {

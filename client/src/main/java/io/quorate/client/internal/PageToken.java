@@ -27,7 +27,7 @@ record PageToken(String node, ByteString page) {
         }
       }
     } catch (IllegalArgumentException e) {
-      // Reported below, with the full text.
+      // Fall through to the exception below, which quotes the invalid token.
     }
     throw new IllegalArgumentException(
         "invalid page token \"" + text + "\"; pass the token returned with the previous page");

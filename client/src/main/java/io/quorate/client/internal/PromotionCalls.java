@@ -42,7 +42,9 @@ record PromotionCalls(
               send(iterator.next(), request.build(), connectTimeout, remaining(deadline)));
         } catch (UnavailableException | QuorateTimeoutException failure) {
           if (failure instanceof UnavailableException) {
-            iterator.remove(); // nodes that timed out may be slow, so keep them
+            // Stop trying an unavailable node. A node that timed out stays in the list, because it
+            // may only be slow.
+            iterator.remove();
           }
           if (failure.outcome() != Outcome.NOT_APPLIED
               || addresses.isEmpty()

@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Determines which members may serve reads by merging the topologies that nodes push. The leader is
- * authoritative for which members lag too far, and each node for its own read settings. A
- * follower's information about other nodes may be stale. Confined to the event loop.
+ * Determines which members may serve reads by merging the topologies that nodes push to the client.
+ * The leader's report decides which members lag too far behind, and each node's own report decides
+ * its read settings, because a follower's information about other nodes may be stale. Confined to
+ * the event loop.
  */
 final class ReadRotation {
   /** Each node's latest description of itself, by node ID. */

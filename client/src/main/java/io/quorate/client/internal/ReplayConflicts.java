@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Determines which records of a rollback are superseded by later changes (design 042).
+ * Determines which rolled-back keys and documents are superseded by later changes (design 042).
  *
  * <p>"Later" compares log positions by term first. Indexes are reused after a restore or a forced
  * promotion, but terms are not. Add the records and replay writes first, then observe changes in
@@ -36,8 +36,8 @@ final class ReplayConflicts {
   }
 
   /**
-   * The rollback's last log position, used for records without an origin, which older versions
-   * wrote.
+   * The log position of the last rolled-back write. It is used for records that do not say which
+   * operation wrote them, as in rollback files from older Quorate versions.
    */
   private final ChangeHeader end;
 
@@ -71,8 +71,8 @@ final class ReplayConflicts {
   }
 
   /**
-   * Registers a write made by a replay, so that it is ordered at the log position of the record
-   * that it restored.
+   * Registers a write that a replay of rolled-back records made. For conflict detection, the write
+   * counts as happening at the original log position of the record that it restored.
    */
   void addReplayWrite(ChangeHeader write) {
     replayWrites.put(id(write), write);
@@ -109,8 +109,8 @@ final class ReplayConflicts {
   }
 
   /**
-   * Returns whether a record of unknown origin could have been written by an operation that was
-   * later retried or resolved.
+   * Returns whether the record might stem from an operation that was later retried or resolved.
+   * This applies only to records that do not say which operation wrote them.
    */
   boolean mayBeSettled(RolledBackRecord record) {
     return !record.hasOrigin() && !settled.isEmpty();

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /** Implements {@link Replication} with blocking calls to the gRPC Cluster service. Thread-safe. */
 record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements Replication {
   /**
-   * Orders rollbacks by their last log position. If two copies end at the same position, the one
-   * already replayed sorts last and so takes precedence.
+   * Orders rollbacks (saved sets of rolled-back writes) by the log position of their last write. On
+   * a tie, a rollback that has already been replayed sorts last and so takes precedence.
    */
   private static final Comparator<io.quorate.proto.v1.Rollback> BY_END =
       Comparator.comparingLong(io.quorate.proto.v1.Rollback::getEpoch)
@@ -132,7 +132,8 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
               new RollbackFiles(unary, address, entry, timeout));
         }
         anyResponded = true;
-      } catch (QuorateException e) { // listed once the node is back
+      } catch (QuorateException e) {
+        // Skip the unreachable node. Its rollbacks are listed again once it is back.
         last = e;
       }
     }

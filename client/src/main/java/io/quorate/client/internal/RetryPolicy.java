@@ -57,8 +57,8 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns the backoff for a call that found no node. Nothing was sent, so the retry budget is not
-   * charged. The wait ends early if a node connects.
+   * Returns the backoff for a call that had no suitable node to go to. Nothing was sent, so the
+   * retry budget is not charged. The wait ends early if a node connects.
    */
   long delayWithoutNode(Call call) {
     return backoff.delay(call.retries++);

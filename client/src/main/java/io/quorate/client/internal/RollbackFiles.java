@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Remote access to the files of one rollback on the node that stores them. */
+/** Provides remote access to the files in which a node has saved one set of rolled-back writes. */
 record RollbackFiles(UnaryCalls unary, String address, Rollback rollback, Duration timeout) {
   static List<Rollback> list(UnaryCalls unary, String address, Duration timeout) {
     var all = RollbackRequest.getDefaultInstance();

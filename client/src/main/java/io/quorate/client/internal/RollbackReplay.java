@@ -28,8 +28,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Compares one rollback with the cluster's state and history, and replays it (design 042). An
- * instance serves one call, on one thread.
+ * Compares a saved set of rolled-back writes with the cluster's current data and change history,
+ * and reapplies the writes (design 042). An instance serves one call, on one thread.
  */
 final class RollbackReplay {
   /** The number of replayed writes to report per request to the node that stores the rollback. */
@@ -54,8 +54,8 @@ final class RollbackReplay {
   private final ReplayConflicts conflicts;
 
   /**
-   * The records that also appear in another node's longer copy of this rollback, each mapped to
-   * whether it is uncommitted in all such copies.
+   * The records that another node has also saved, in a longer copy of the same rolled-back writes.
+   * The map value is true if every such copy marks the record as uncommitted.
    */
   private final Map<Name, Boolean> inLongerCopy = new HashMap<>();
 
@@ -66,8 +66,8 @@ final class RollbackReplay {
   private boolean hasGap;
 
   /**
-   * The last log index that the rollback shares with the cluster. A value with a higher modify
-   * index was written after the rollback.
+   * The last log index at which the rolled-back history and the cluster's history agree. A value
+   * with a higher modify index was written after the rollback.
    */
   private long commonIndex;
 
@@ -84,7 +84,8 @@ final class RollbackReplay {
     conflicts = new ReplayConflicts(own);
     files.records(conflicts::addRecord);
     commonIndex = own.getIndex();
-    if (own.getTerm() == 0) { // written by an older version
+    // A term of 0 means that an older Quorate version wrote the rollback file.
+    if (own.getTerm() == 0) {
       files.changes(conflicts::addOperation);
       cursor.setAfterTerm(own.getLastTerm()).setAfterIndex(own.getLastIndex());
     } else {
@@ -95,8 +96,8 @@ final class RollbackReplay {
     for (var other : all) {
       var isNewer = all.indexOf(other) < all.indexOf(files);
       if (!other.rollback().getName().equals(own.getName())) {
-        // Include other rollbacks, because a later write or resolve call may itself have been
-        // rolled back.
+        // Also read the changes in other rollbacks, because a conflicting later write or resolve
+        // call may itself have been rolled back.
         tolerateFailure(() -> other.changes(conflicts::observe));
         hasGap |= isNewer && lacksChanges(other.rollback());
       } else if (isNewer) {
@@ -261,7 +262,8 @@ final class RollbackReplay {
 
   private ReplayStatus status(
       io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long modifyIndex) {
-    // Read the changes after the value, so that they include the write that produced that value.
+    // Read the change log only after the current value has been read, so that it includes the
+    // write that produced that value.
     readNewChanges();
     if (conflicts.isSettled(record)) {
       return ReplayStatus.SETTLED;
@@ -289,7 +291,8 @@ final class RollbackReplay {
                   scope -> kv.kv().read(kv.callOptions(), request, scope));
       var epoch = Decode.header(reply.getHeader()).epoch();
       if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
-        cursor.setFrom(0); // a new epoch may reuse change numbers
+        // Restart reading the change log, because the new epoch may reuse its sequence numbers.
+        cursor.setFrom(0);
         continue;
       }
       var page = reply.getChanges();

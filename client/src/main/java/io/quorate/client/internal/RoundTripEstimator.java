@@ -25,7 +25,7 @@ final class RoundTripEstimator {
 
   /**
    * Returns the smoothed round-trip time in nanoseconds. Returns 0 before the first sample, so that
-   * an unmeasured node gets tried.
+   * a node without measurements looks fastest and is tried.
    */
   long smoothed() {
     return smoothed;

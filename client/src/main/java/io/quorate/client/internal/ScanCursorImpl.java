@@ -44,7 +44,10 @@ final class ScanCursorImpl implements ScanCursor {
   private boolean iterated;
   private boolean finished;
 
-  /** The number of pairs left before the scan's limit is reached; 0 if the scan has no limit. */
+  /**
+   * The number of key-value pairs left before the scan's limit is reached; 0 if the scan has no
+   * limit.
+   */
   private int remaining;
 
   ScanCursorImpl(ClientContext context, KvCalls kv, CallOptions callOptions, ScanOptions options) {
@@ -126,7 +129,8 @@ final class ScanCursorImpl implements ScanCursor {
       try {
         prefetch = requestPage(next);
       } catch (QuorateException e) {
-        prefetch = null; // retried when the page is needed
+        // Ignore the failed prefetch. The page is requested again when the caller needs it.
+        prefetch = null;
       }
     }
   }

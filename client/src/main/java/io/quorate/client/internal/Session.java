@@ -30,7 +30,10 @@ final class Session {
   private long next = 1;
   private long watermark;
 
-  /** The sequence numbers above the watermark whose calls have a definite outcome. */
+  /**
+   * The sequence numbers of calls that have a definite outcome, but cannot be acknowledged to the
+   * server yet because an earlier call does not.
+   */
   private final TreeSet<Long> completed = new TreeSet<>();
 
   /** The sequence numbers whose calls ended with an UNKNOWN outcome, oldest first. */
@@ -60,7 +63,8 @@ final class Session {
   }
 
   /**
-   * Returns the watermark: every sequence number at or below it has completed or been abandoned.
+   * Returns the acknowledgment watermark. Every call with a sequence number at or below it has
+   * completed or been abandoned, so the server may discard its result.
    */
   long acknowledged() {
     return watermark;
@@ -94,8 +98,9 @@ final class Session {
   }
 
   /**
-   * Abandons the calls with an UNKNOWN outcome that hold the watermark back, so that they can no
-   * longer be resolved. Called when the session is full on the server.
+   * Gives up on the calls with an UNKNOWN outcome that keep the server from discarding later
+   * results. These calls can then no longer be resolved. Called when the server has reached its
+   * limit of retained results for this session.
    */
   void abandonBlockingUnknowns() {
     while (unknown.remove(watermark + 1)) {

@@ -22,8 +22,8 @@ final class SessionToken {
       new ConcurrentSkipListMap<>();
 
   /**
-   * The position of the last put in each term that was acknowledged before commit. These are
-   * tracked separately because, unlike other writes, they can be lost in a leader change.
+   * For each term, the log position of the last put that was acknowledged before commit. These puts
+   * are tracked separately because, unlike other writes, they can be lost in a leader change.
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> tentative =
       new ConcurrentSkipListMap<>();
@@ -40,8 +40,8 @@ final class SessionToken {
   }
 
   /**
-   * Returns the position of the put acknowledged before commit in the oldest term, or null if there
-   * is none.
+   * Returns the log position of the oldest tracked tentative put (one acknowledged before commit),
+   * or null if there is none.
    */
   @Nullable ConsistencyToken firstTentative() {
     var first = tentative.firstEntry();
@@ -125,7 +125,9 @@ final class SessionToken {
       truncatedTerm = lost.term();
     }
     tentative.values().removeIf(write -> write.epoch() < epoch);
-    var truncated = lost.term() == truncatedTerm; // earlier committed writes survive
+    // If only an uncommitted put was lost, earlier committed writes survive, so reads must still
+    // reflect them.
+    var truncated = lost.term() == truncatedTerm;
     highest.updateAndGet(
         current ->
             current == null

@@ -101,8 +101,8 @@ final class Sessions {
   }
 
   /**
-   * Copies the errors from opening the session into a call that timed out while waiting for that
-   * session.
+   * Adds the errors from the attempts to open a session to the attempt history of a call that timed
+   * out while waiting for that session.
    */
   void copyOpenErrors(Call call) {
     var scope = opening;
@@ -154,8 +154,7 @@ final class Sessions {
   }
 
   /**
-   * Discards the current session, which may have been opened in a part of the log that was rolled
-   * back.
+   * Discards the current session, because the log entry that opened it may have been rolled back.
    */
   void forget() {
     current = null;

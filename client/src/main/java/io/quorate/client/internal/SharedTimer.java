@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedTimer {
   /**
-   * The minimum interval between two runs of the task. It is also the most that the timer adds to a
-   * deadline, however many calls are due.
+   * The minimum interval between two runs of the timer's task. It is also the longest that the
+   * timer delays the handling of a deadline, however many calls are due.
    */
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -54,7 +54,8 @@ final class SharedTimer {
   }
 
   private void reschedule() {
-    armed = false; // stays false if scheduling throws
+    // Clear the flag first, so that the timer does not appear armed if scheduling throws.
+    armed = false;
     if (timer != null) {
       timer.cancel(false);
     }
@@ -69,7 +70,8 @@ final class SharedTimer {
     try {
       task.run();
     } catch (Throwable e) {
-      runBy(System.nanoTime()); // the task may have skipped some calls
+      // Run the task again, because it may have failed before it handled all due calls.
+      runBy(System.nanoTime());
       throw e;
     } finally {
       running = false;

@@ -23,8 +23,8 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The timeout for each node's response. A node itself waits up to one second for unresponsive
-   * members.
+   * How long to wait for each node's status response. It must allow for the node's own wait of up
+   * to one second for unresponsive members.
    */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(2500);
 
@@ -74,10 +74,12 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
       var method = ClusterGrpc.getStatusMethod();
       view = unary.callNode(address, method, request(limit), CONNECT_TIMEOUT, limit, true);
     } catch (QuorateException e) {
-      return Optional.empty(); // other nodes report its reachability
+      // Skip this node. The other nodes report whether it is reachable.
+      return Optional.empty();
     }
     if (!view.getReportedBy().isEmpty()) return Optional.of(view);
-    var name = // older servers omit their own name
+    // Older Quorate servers do not say which node sent the status, so look the node up by address.
+    var name =
         view.getNodesList().stream()
             .filter(node -> node.getAddress().equals(address))
             .map(NodeStatus::getId)
@@ -86,8 +88,8 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   /**
-   * Returns the most authoritative view of the cluster that the first view belongs to, with a
-   * warning for each disagreement among the views.
+   * Merges the status reports of several nodes. Returns the most authoritative report from the same
+   * cluster as the first one, with a warning added for each disagreement among the reports.
    */
   static ClusterStatus merge(List<ClusterStatus> views) {
     var group = views.get(0).getGroupId();
@@ -153,7 +155,10 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
                 view.getWritable() ? ", and accepts writes that may be lost; stop it" : ""));
   }
 
-  /** Combines a node's description of itself with the lag that the leader has measured. */
+  /**
+   * Returns the status of a node that the leader cannot reach, by combining the node's own report
+   * with the lag that the leader has measured.
+   */
   private static NodeStatus cutOff(NodeStatus own, NodeStatus listed) {
     return own.toBuilder()
         .clearLagEntries()

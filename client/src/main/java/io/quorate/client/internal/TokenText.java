@@ -25,7 +25,7 @@ public final class TokenText {
         return Decode.token(message);
       }
     } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-      // Reported below, with the full text.
+      // Fall through to the exception below, which quotes the invalid token.
     }
     throw new IllegalArgumentException(
         "invalid consistency token \"" + text + "\"; pass a token returned by a write or a read");

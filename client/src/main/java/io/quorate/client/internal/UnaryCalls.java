@@ -45,8 +45,8 @@ final class UnaryCalls {
   private static final long FIRST_ATTEMPT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * The minimum time that must remain to retry a non-idempotent request. A node waits 2 s for a
-   * leader before it reports that there is none.
+   * The minimum time that must remain before the deadline for a non-idempotent request to be
+   * retried. It allows for a node waiting 2 s for a leader before it reports that there is none.
    */
   private static final long MIN_RETRY_TIME_NANOS = TimeUnit.SECONDS.toNanos(3);
 

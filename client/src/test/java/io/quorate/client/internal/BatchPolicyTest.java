@@ -28,7 +28,8 @@ class BatchPolicyTest {
   @Test
   void sendsImmediatelyToAFastNode() {
     assertEquals(0, BatchPolicy.waitNanos(1, 100, BatchPolicy.SLOW_NANOS - 1, 0));
-    assertEquals(0, BatchPolicy.waitNanos(1, 100, 0, 0)); // no samples yet
+    // A round-trip time of 0 means that the node has not been measured yet.
+    assertEquals(0, BatchPolicy.waitNanos(1, 100, 0, 0));
   }
 
   @Test

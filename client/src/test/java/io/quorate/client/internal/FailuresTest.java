@@ -12,7 +12,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FailuresTest {
 
   /**
-   * A response with an error code that has no mapping would close the stream on which it arrives.
+   * Verifies that every protocol error code maps to a client error code. A response with an
+   * unmapped code would close the stream on which it arrives.
    */
   @ParameterizedTest
   @EnumSource(

@@ -33,7 +33,10 @@ class SessionTokenTest {
     assertNull(token.unverifiedWrite(2));
   }
 
-  /** Otherwise the client would try indefinitely to verify a write that has no log position. */
+  /**
+   * Verifies that a write without a log position is exempt from the lost-write check, which would
+   * otherwise retry indefinitely.
+   */
   @Test
   void writeWithoutAPositionNeedsNoVerification() {
     put(ConsistencyToken.getDefaultInstance());

@@ -62,7 +62,7 @@ public final class DrillLock implements AutoCloseable {
     try {
       var _ = client.leases().revoke(keepAlive.lease().id());
     } catch (QuorateException e) {
-      // The lease will expire.
+      // Ignore the failure. The lock is released when its lease expires.
     }
   }
 }

@@ -39,8 +39,8 @@ public record DrillReport(
   }
 
   /**
-   * Returns the election with the longest unavailability, which is the one whose timings are
-   * reported.
+   * Returns the election that caused the longest unavailability. The report shows the timings of
+   * this election only.
    */
   Optional<Election> election() {
     return elections.stream()

@@ -122,8 +122,8 @@ public final class DrillRun {
   }
 
   /**
-   * Plans the faults from the given status, since the leader may have changed after an earlier
-   * plan.
+   * Chooses the faults and their target nodes from the given cluster status. The status must be
+   * current, because the leader may have changed since the drill's initial checks.
    */
   private List<Fault> plan(ClusterStatus status) throws Exception {
     var random = new Random(config.seed());
@@ -211,7 +211,8 @@ public final class DrillRun {
     try {
       var _ = cluster.kv().get(prefix);
     } catch (WriteLostException e) {
-      // The write of the drill's own lock was rolled back. The client reports this only once.
+      // The failover rolled back the write that acquired the drill's lock. The client throws this
+      // exception only once, so consuming it here lets the calls below succeed.
     }
     var replication = cluster.replication();
     for (var rollback : replication.rollbacks()) {
@@ -326,8 +327,8 @@ public final class DrillRun {
   }
 
   /**
-   * Verifies that every lost write is in a rollback file. Equal counts alone would not prove that
-   * they are the same writes.
+   * Verifies that every lost write is in a rollback file. Compares the individual writes, because
+   * matching totals would not prove that the lost writes are the ones that were saved.
    */
   private void checkRollbackFiles(History history) throws IOException {
     var saved = new HashSet<WriteAudit.Put>();

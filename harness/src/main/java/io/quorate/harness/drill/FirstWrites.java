@@ -8,8 +8,8 @@ import java.util.Optional;
 
 /**
  * The time of the first acknowledged write after each fault. If the fault forces a leader change,
- * this is the first write acknowledged by a different node; otherwise it is the first write invoked
- * after the fault.
+ * this is the first write acknowledged by a node other than the old leader; otherwise it is the
+ * first write invoked after the fault.
  *
  * @param all the acknowledgment time for each fault, in nanoseconds on the history's clock; an
  *     element is empty if no write followed the fault

@@ -4,8 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals between consecutive acknowledged probe writes, from the last acknowledgment before
- * the first fault to the end of the drill.
+ * The intervals between consecutive acknowledged writes of the probe (the client thread that
+ * measures availability), from the last acknowledgment before the first fault to the end of the
+ * drill.
  *
  * @param all the gaps in chronological order
  */
@@ -14,7 +15,10 @@ record Gaps(List<Gap> all) {
     all = List.copyOf(all);
   }
 
-  /** The interval between two acknowledgments, on the history's clock. */
+  /**
+   * The interval between two write acknowledgments, in the monotonic timestamps of the recorded
+   * history.
+   */
   record Gap(long fromNanos, long toNanos) {
     long nanos() {
       return toNanos - fromNanos;

@@ -148,7 +148,7 @@ final class Workload {
             Optional.of(client.kv().get(workerKey(number)).kv().map(kv -> kv.version()).orElse(0L));
       }
       var expected = version.get();
-      version = Optional.empty(); // unknown until acknowledged
+      version = Optional.empty(); // the version is unknown if the put below fails
       var options = PutOptions.defaults().ifVersion(expected);
       version = Optional.of(client.kv().put(workerKey(number), value(), options).version());
     }
@@ -166,7 +166,8 @@ final class Workload {
     try {
       call.run();
     } catch (PreconditionFailedException e) {
-      // An earlier write with an unknown outcome was applied late.
+      // The compare-and-set failed because an earlier write with an unknown outcome was applied
+      // late.
     } catch (QuorateException e) {
       if (e.outcome() == Outcome.UNKNOWN) e.operationId().ifPresent(unknown::add);
     }
@@ -219,7 +220,7 @@ final class Workload {
       try {
         var _ = client.resolve(id);
       } catch (WriteLostException e) {
-        unknown.add(id); // reported once, for a different write; retry
+        unknown.add(id); // this one-time error is about another write, so retry
       } catch (SessionExpiredException e) {
         // The session was rolled back in a failover, so its writes can no longer be applied.
       } catch (QuorateException e) {

@@ -51,7 +51,10 @@ public final class DiskStall implements Fault {
     return false;
   }
 
-  /** Returns true, because the kernel flushes a file system before freezing it. */
+  /**
+   * Returns true, because the stall is not instantaneous: the kernel flushes a file system before
+   * freezing it.
+   */
   @Override
   public boolean isGradual() {
     return true;

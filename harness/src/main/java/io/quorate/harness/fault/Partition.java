@@ -69,7 +69,8 @@ public final class Partition implements Fault {
     this.peers = List.copyOf(peers);
     this.maxDuration = maxDuration;
     this.cluster = cluster;
-    // The first port distinguishes this cluster from other clusters on the same machine.
+    // Name the nftables table after the cluster's first port, so that it differs from the tables
+    // of other clusters on this machine.
     this.table = "quorate_drill_" + cluster.nodes().getFirst().ports().getFirst();
   }
 
@@ -116,7 +117,7 @@ public final class Partition implements Fault {
 
   @Override
   public void prepare() throws IOException {
-    deleteTable(); // may be left over from a drill that was killed with its watchdog
+    deleteTable(); // a killed drill may have left its table behind
     var root = ControlGroup.root().orElseThrow();
     var nodeCgroup = ControlGroup.create(root, groupName("one"));
     isolatedGroup = nodeCgroup;

@@ -16,8 +16,8 @@ import java.util.OptionalLong;
  */
 public final class PrimaryKill implements Fault {
   /**
-   * The delay before the second kill, chosen so that the replicas have only just started to follow
-   * the new primary.
+   * The delay between promoting a replica and killing that new primary, chosen so that the other
+   * replicas have only just started to follow it.
    */
   private static final Duration KILL_INTERVAL = Duration.ofSeconds(3);
 
@@ -60,8 +60,8 @@ public final class PrimaryKill implements Fault {
   }
 
   /**
-   * Returns false to skip the availability check, because the outage until the promotion is an
-   * intended part of this fault.
+   * Returns false, so that the drill does not require the cluster to stay available without this
+   * node. The outage until the promotion is an intended part of this fault.
    */
   @Override
   public boolean stopsNode() {

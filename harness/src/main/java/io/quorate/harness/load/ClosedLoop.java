@@ -23,8 +23,8 @@ final class ClosedLoop implements Generator {
   private volatile boolean stopped;
 
   /**
-   * Creates a generator with {@code count} callers. {@code afterPause} must run its tasks after a
-   * delay.
+   * Creates a generator with {@code count} callers. After a failed operation, a caller is resumed
+   * through {@code afterPause}, which must run its tasks after a backoff delay.
    */
   ClosedLoop(
       LoadPlan plan,

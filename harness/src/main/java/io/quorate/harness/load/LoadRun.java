@@ -153,8 +153,9 @@ public final class LoadRun {
   }
 
   /**
-   * Returns the final result of the run. Trailing failures mean that the store was unresponsive
-   * only if they lasted at least half the call timeout; a quick rejection does not.
+   * Returns the final result of the run. If the run ends with a streak of failures, the store
+   * counts as unresponsive only if that streak lasted at least half the call timeout, so a few
+   * quick rejections do not count.
    */
   private RunResult verdict(RunResult result, Totals totals) {
     if (result != RunResult.DONE) return result;

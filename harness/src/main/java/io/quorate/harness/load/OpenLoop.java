@@ -108,8 +108,8 @@ final class OpenLoop implements Generator {
   }
 
   /**
-   * Finishes the run and counts as not sent the operations that were overdue when the generator was
-   * stopped.
+   * Finishes the run. Operations that were due but still unsent when the generator was stopped are
+   * counted as not sent.
    */
   void finish() {
     var missed = 0L;

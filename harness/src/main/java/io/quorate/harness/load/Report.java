@@ -89,8 +89,8 @@ public final class Report {
   }
 
   /**
-   * Returns the latency of all successful operations, including late ones, or empty if none
-   * succeeded.
+   * Returns the latency of all successful operations, including those that completed after the
+   * measurement period, or empty if none succeeded.
    */
   public Optional<Latency> latency() {
     return Latency.of(
@@ -105,7 +105,8 @@ public final class Report {
   }
 
   /**
-   * Returns the number of failed operations, including late ones and those with an unknown outcome.
+   * Returns the number of failed operations, including those that failed after the measurement
+   * period and those with an unknown outcome.
    */
   public long errors() {
     return count(category -> true);

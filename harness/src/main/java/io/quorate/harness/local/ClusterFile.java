@@ -31,7 +31,10 @@ public record ClusterFile(
   /** The setting that selects the replication mode. */
   public static final String MODE = "replication.mode";
 
-  /** The setting that {@code up} turns off once the cluster exists. */
+  /**
+   * The setting that lets a node without data bootstrap a new cluster. {@code quorate up} turns it
+   * off once the cluster exists.
+   */
   static final String ALLOW_BOOTSTRAP = "membership.allow_bootstrap";
 
   /** The distance between the base ports of consecutive nodes. */

@@ -165,8 +165,9 @@ public final class LocalCluster {
   }
 
   /**
-   * Keeps a node that loses its data from bootstrapping a second cluster, also if a supervisor
-   * starts it from its configuration file. A value that the user has set is left alone.
+   * Disables bootstrapping in the nodes' configuration files, so that a node that loses its data
+   * cannot create a second cluster, even if a process supervisor restarts it. Does nothing if the
+   * user has set this option explicitly.
    */
   private void forbidBootstrap() throws IOException {
     if (hasData() && !file.settings().containsKey(ClusterFile.ALLOW_BOOTSTRAP)) {
@@ -182,7 +183,7 @@ public final class LocalCluster {
 
   void start(List<LocalNode> nodes) throws IOException {
     for (var node : nodes) {
-      if (Files.notExists(node.config()) // its directory was deleted
+      if (Files.notExists(node.config()) // the node's directory was deleted
           || NodeConfigFile.wouldBootstrapSecondCluster(file, node)) {
         NodeConfigFile.write(file, node);
       }
@@ -292,7 +293,7 @@ public final class LocalCluster {
       try {
         NodeProcess.signal("CONT", process); // a paused process cannot handle SIGTERM
       } catch (HarnessException e) {
-        if (NodeProcess.exists(process)) throw e; // otherwise it has already exited
+        if (NodeProcess.exists(process)) throw e; // ignore a process that has just exited
       }
     }
     var outcomes = new LinkedHashMap<String, String>();

@@ -13,7 +13,8 @@ import java.util.Map;
  */
 final class NodeHttp {
   /**
-   * The connect and read timeout. It exceeds the one second for which a node waits for its peers.
+   * The connect and read timeout. A node may wait up to one second for its peers before it
+   * responds, so this timeout is longer than that.
    */
   private static final int TIMEOUT_MS = 2_000;
 

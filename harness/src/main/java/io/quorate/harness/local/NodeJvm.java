@@ -130,8 +130,8 @@ public final class NodeJvm {
   }
 
   /**
-   * Returns the location of the server's Logback configuration, because a test class path contains
-   * a different one.
+   * Returns the location of the server's Logback configuration. It must be passed to nodes
+   * explicitly, because a test class path also contains the tests' configuration.
    */
   private static String loggingConfig() {
     var home = Main.class.getProtectionDomain().getCodeSource().getLocation().toString();

@@ -33,9 +33,9 @@ public final class TrainingRun {
 
   @SuppressWarnings("CatchAndPrintStackTrace") // printed in the build output
   public static void main(String[] args) throws Exception {
-    RocksLibrary.extractNextToJar(); // so that each node need not unpack it
-    // The cache name is passed only when recording with a node's JVM options; other caches are
-    // unused.
+    RocksLibrary.extractNextToJar(); // saves each node from unpacking the library
+    // The build passes the AOT cache's name only when it records the cache with the nodes' JVM
+    // options. No other cache is used, so no other cache needs checksums.
     if (args.length > 0)
       AotCache.writeChecksums(Path.of(System.getProperty("java.class.path")), args[0]);
     var directory = Files.createTempDirectory("quorate-training");
@@ -58,7 +58,7 @@ public final class TrainingRun {
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
     var cluster = ClusterFile.of(directory, NODES, 0, Ports.blocks(NODES), settings);
     run(cluster, OPERATIONS, true);
-    run(cluster, 1, false); // restart on the existing data, the more common case
+    run(cluster, 1, false); // also train a restart, the more common case
   }
 
   private static void run(ClusterFile cluster, int operations, boolean promotes) throws Exception {
@@ -124,7 +124,7 @@ public final class TrainingRun {
         }
       }
       calls.forEach(CompletableFuture::join);
-      if (promotes) { // avoids class loading during a real failover
+      if (promotes) { // records the classes that a promotion needs
         var replication = client.replication().withTimeout(TIMEOUT);
         replication.setAutoFailover(false);
         replication.promote();

@@ -26,9 +26,9 @@ public final class Connections {
   private Connections() {}
 
   /**
-   * Returns the first process's endpoints of its connections to any of the other processes. Both
-   * endpoints must belong to these processes, so unrelated sockets with the same ports are not
-   * matched.
+   * Returns the TCP connections from the process {@code pid} to any of the processes in {@code
+   * peerPids}, as seen from {@code pid}. Both endpoints must belong to these processes, so
+   * unrelated sockets with the same ports are not matched.
    */
   public static Set<End> between(long pid, List<Long> peerPids) throws IOException {
     var table = table();
@@ -57,7 +57,7 @@ public final class Connections {
     try {
       return !of(process.pid(), table).isEmpty();
     } catch (IOException e) {
-      return false; // It has exited or belongs to another user.
+      return false; // The process has exited or belongs to another user.
     }
   }
 
@@ -90,7 +90,10 @@ public final class Connections {
     return table;
   }
 
-  /** Adds each socket under the key {@code socket:[INODE]}. A listener has remote port 0. */
+  /**
+   * Parses the lines of {@code /proc/net/tcp} and adds each socket to {@code table} under the key
+   * {@code socket:[INODE]}. A listening socket has remote port 0.
+   */
   public static void parse(List<String> lines, Map<String, End> table) {
     for (var line : lines) {
       var fields = line.strip().split("\\s+", -1);

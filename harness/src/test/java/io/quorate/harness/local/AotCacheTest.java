@@ -17,7 +17,7 @@ class AotCacheTest {
     "quorate.jar, false",
     "lib/quorate-server.jar, false",
     "quorate.aot.sha256, false",
-    "lib/other-1.0.jar, true", // a new version would change quorate.jar too
+    "lib/other-1.0.jar, true", // third-party jars are not hashed
   })
   void usesACacheOnlyWithTheJarsItWasBuiltFrom(
       String replaced, boolean used, @TempDir Path directory) throws IOException {

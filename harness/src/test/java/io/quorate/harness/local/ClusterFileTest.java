@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFileTest {
   @TempDir private Path directory;
 
-  /** Pins the field names, which scripts and other builds read. */
+  /**
+   * The field names in {@code cluster.json} must not change, because scripts and other Quorate
+   * versions read them.
+   */
   @Test
   void roundTripsEveryField() throws Exception {
     var stored =

@@ -76,7 +76,7 @@ public final class DocumentJson {
       value.setInteger(json.longValue());
     } else if (json.isIntegralNumber()) {
       throw RequestException.invalid(
-          "%s has more than 64 bits; write it as text".formatted(json.asText()));
+          "%s does not fit in a 64-bit integer; write it as a string".formatted(json.asText()));
     } else if (json.isNumber()) {
       setDecimal(value, json.decimalValue());
     } else if (json.isBoolean()) {

@@ -94,9 +94,10 @@ public final class RequestMemory {
     private Reservation() {}
 
     /**
-     * Starts an attempt at work whose memory requirement is unknown. After a rejection, this
-     * reserves in advance several times the amount that the last attempt reached. Otherwise
-     * concurrent attempts would keep starving each other halfway through, and none would finish.
+     * Starts an attempt at an operation whose memory requirement is unknown. If the previous
+     * attempt ran out of memory, this method reserves several times as much as that attempt used.
+     * Otherwise concurrent operations could keep running out of memory halfway through, and none
+     * would finish.
      *
      * @throws RequestException {@code OVERLOADED} if that amount is not available yet
      */
@@ -107,7 +108,10 @@ public final class RequestMemory {
       }
     }
 
-    /** Releases the memory that a rejected attempt reserved beyond {@code bytesBefore}. */
+    /**
+     * Shrinks the reservation back to {@code bytesBefore} after an operation was rejected partway
+     * through, and records how much to reserve for its next attempt.
+     */
     public synchronized void abandonAttempt(long bytesBefore) {
       advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
       resize(bytesBefore);
@@ -125,7 +129,10 @@ public final class RequestMemory {
       unused = Math.max(0, unused - more);
     }
 
-    /** Sets the size regardless of the limit, for memory that is already allocated or freed. */
+    /**
+     * Sets the size of this reservation without checking the limit. Use this to account for memory
+     * that has already been allocated or freed.
+     */
     public synchronized void resize(long newBytes) {
       unused = 0;
       RequestMemory.this.resize(this, newBytes);

@@ -98,7 +98,7 @@ final class BackupCipher {
       mac.init(key);
       return mac.doFinal(text);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has HmacSHA256", e);
+      throw new IllegalStateException("HmacSHA256 is unavailable in this JDK", e);
     }
   }
 
@@ -127,7 +127,7 @@ final class BackupCipher {
     } catch (AEADBadTagException e) {
       return false;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has AES-GCM", e);
+      throw new IllegalStateException("AES-GCM is unavailable in this JDK", e);
     }
   }
 }

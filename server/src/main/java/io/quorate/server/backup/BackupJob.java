@@ -203,14 +203,15 @@ public final class BackupJob {
               ? Objects.requireNonNull(storedFiles.get(file))
               : new BackupManifest.Content(
                   file.name(), file.sizeBytes(), file.crc32c(), Sha256.of(received));
-      // Check just before uploading: a concurrent backup may have stored the object meanwhile, and
-      // some servers drop an object as soon as another upload to its name begins.
+      // Check for the object immediately before uploading. A concurrent backup may have stored it
+      // in the meantime, and some S3 servers delete an object as soon as another upload to the
+      // same name begins.
       if (!isIntact(stored, received, copy)) {
         store.repository().put(stored.object(), received);
         store.read(stored, copy, false);
         copied += file.sizeBytes();
       }
-      Files.deleteIfExists(received); // already read back, so free the space
+      Files.deleteIfExists(received); // the stored copy has been read back; free the space
       files.add(stored);
       done += file.sizeBytes();
     }
@@ -227,7 +228,7 @@ public final class BackupJob {
       store.read(stored, copy, false);
       return true;
     } catch (RequestException e) {
-      if (Files.isSymbolicLink(received)) { // a link to this object, so no other copy
+      if (Files.isSymbolicLink(received)) { // nothing was downloaded to upload instead
         throw e;
       }
       if (storedFiles.containsKey(stored.file())) {
@@ -246,7 +247,8 @@ public final class BackupJob {
       StateVerification verification,
       long copied)
       throws IOException {
-    Catalog catalog = checkedCatalog(); // again, because backups to a bucket can overlap
+    // Check the catalog again, because another backup to the same bucket may have finished.
+    Catalog catalog = checkedCatalog();
     Instant now = Instant.now();
     var backup =
         new BackupManifest(
@@ -281,12 +283,13 @@ public final class BackupJob {
             timeline(from.groupId(), verification, catalog.nextSequence()));
     store.catalogStore().add(entry);
     store.repository().put(name, file);
-    try { // the lock does not stop lifecycle rules or manual deletes
+    // The repository lock does not prevent S3 lifecycle rules or users from deleting objects.
+    try {
       store.requireObjects(backup);
     } catch (RequestException missing) {
       try {
         store.repository().delete(name);
-      } catch (IOException e) { // without delete permission, it is listed as incomplete
+      } catch (IOException e) { // the backup will then be listed as incomplete
         missing.addSuppressed(e);
       }
       throw missing;
@@ -307,7 +310,11 @@ public final class BackupJob {
     return id;
   }
 
-  /** Reads the timeline from the state itself, so it is right even if a restore went unrecorded. */
+  /**
+   * Returns the backup's timeline (its history of terms and restores). It is read from the
+   * backed-up state, so it is correct even if a restore was never recorded in the repository's
+   * catalog.
+   */
   private static Timeline timeline(String groupId, StateVerification verification, long sequence)
       throws IOException {
     Timeline current = Timeline.of(groupId, verification.history());

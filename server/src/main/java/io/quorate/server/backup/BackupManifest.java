@@ -129,7 +129,7 @@ public record BackupManifest(
     int format = tree.path("format").asInt();
     if (format > maxFormat) {
       throw new IllegalArgumentException(
-          "it has format %d, but this version supports only formats up to %d; use a newer version of Quorate"
+          "the file has format %d, but this version supports only formats up to %d; use a newer version of Quorate"
               .formatted(format, maxFormat));
     }
     return JSON.treeToValue(tree, type);

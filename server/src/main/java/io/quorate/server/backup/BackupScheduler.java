@@ -71,7 +71,7 @@ public final class BackupScheduler implements AutoCloseable {
    * @param rank the number of other nodes that get the chance to create a due backup first
    */
   public record NodeState(BackupJob.Source source, GroupSpec group, int rank) {
-    /** Returns whether the backup's last entry is part of this node's log. */
+    /** Returns whether the backup's last log entry is part of this node's history. */
     boolean contains(CatalogEntry backup) {
       EpochHistory history = group.lineage();
       return backup.groupId().equals(group.groupId())
@@ -260,7 +260,7 @@ public final class BackupScheduler implements AutoCloseable {
     List<CatalogEntry> candidates =
         catalog.backups().stream()
             .filter(nodeState::contains)
-            .filter(backup -> !backup.time().isAfter(now)) // created by a clock that is ahead
+            .filter(backup -> !backup.time().isAfter(now)) // ignore backups dated in the future
             .sorted(Comparator.comparing(CatalogEntry::time).reversed())
             .toList();
     for (CatalogEntry backup : candidates) {
@@ -276,9 +276,10 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /**
-   * Returns whether the repository's current timeline differs from this cluster's in a way that a
-   * new backup would correct. This happens if the repository has missed a forced promotion or an
-   * in-place restore, or regards this running cluster as replaced by a test restore.
+   * Returns whether the repository has the wrong idea of this cluster's history (its timeline),
+   * which a new backup would correct. This happens if a forced promotion or an in-place restore was
+   * not recorded in the repository, or if a test restore made this running cluster appear to have
+   * been replaced.
    */
   private static boolean hasWrongTimeline(Catalog catalog, NodeState nodeState) {
     Catalog.Cluster cluster = catalog.cluster(nodeState.group().groupId()).orElseThrow();

@@ -280,8 +280,9 @@ public final class BackupStore {
     if (last.isPresent() && last.get().sequence() > 0) {
       return last.get().keyId();
     }
-    // Earlier versions added unencrypted backups to encrypted repositories without a warning, so
-    // a later unencrypted backup is no evidence of a deliberate key change.
+    // Earlier Quorate releases added unencrypted backups to encrypted repositories without a
+    // warning. An unencrypted backup that follows encrypted ones therefore does not prove that
+    // encryption was turned off deliberately.
     return catalog.unknown().stream()
         .filter(Catalog.Unknown::otherKey)
         .filter(other -> keyId.isEmpty() || last.map(other::mayBeNewerThan).orElse(true))
@@ -358,7 +359,10 @@ public final class BackupStore {
         description);
   }
 
-  /** Returns the ids of the abandoned backups that were created after the given one. */
+  /**
+   * Returns the IDs of the backups that were created after the given one but are no longer on the
+   * current timeline, because of a restore or a forced promotion.
+   */
   public List<String> abandonedSince(BackupManifest backup) throws IOException {
     Catalog catalog = catalog();
     return catalog.backups().stream()
@@ -390,7 +394,10 @@ public final class BackupStore {
     return Catalog.last(candidates);
   }
 
-  /** Throws DATA_CORRUPT if the most recent catalog entry, possibly a restore, cannot be read. */
+  /**
+   * Throws DATA_CORRUPT if the most recent catalog entry cannot be read. That entry may record a
+   * restore, so the current timeline is unknown without it.
+   */
   static void requireReadable(Catalog catalog) {
     if (!catalog.problem().isEmpty()) {
       throw RequestException.corrupt(
@@ -501,7 +508,7 @@ public final class BackupStore {
     } catch (NoSuchFileException e) {
       throw damaged(file, "is missing");
     } catch (IOException e) {
-      if (!Files.isSymbolicLink(target)) { // the local disk may be at fault
+      if (!Files.isSymbolicLink(target)) { // the local disk, not the backup, may be at fault
         throw e;
       }
       throw damaged(file, "cannot be read: " + e.getMessage());

@@ -50,9 +50,9 @@ final class Catalog {
     }
 
     /**
-     * Returns whether this backup may be newer than the given catalog entry. Once a repository has
-     * a catalog its key can only change explicitly, so a manifest that needs another key is older
-     * than every stored entry.
+     * Returns whether this unreadable backup may be newer than the given catalog entry. Once a
+     * repository has a catalog, its encryption key can only be changed explicitly. A manifest that
+     * has no entry and needs another key must therefore predate every stored entry.
      */
     boolean mayBeNewerThan(CatalogEntry entry) {
       return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
@@ -88,9 +88,10 @@ final class Catalog {
     }
 
     /**
-     * Returns whether another cluster with the same root supersedes this one, because it was
-     * restored after this cluster's last entry. A cluster without backups may be only a test
-     * restore, so any later entry of the other cluster supersedes it.
+     * Returns whether the other cluster supersedes this one, because both descend from the same
+     * original cluster and the other was restored after this one's last catalog entry. If this
+     * cluster has no backups, it may be only a test restore, so any later entry of the other
+     * cluster supersedes it.
      */
     boolean isReplacedBy(Cluster other) {
       return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
@@ -148,7 +149,10 @@ final class Catalog {
     return active;
   }
 
-  /** Returns the backups on a cluster's timeline, oldest first, including inherited ones. */
+  /**
+   * Returns the backups on a cluster's timeline, oldest first, including those inherited from the
+   * cluster that it was restored from.
+   */
   List<CatalogEntry> timeline(Cluster cluster) {
     return backups.stream().filter(cluster::contains).sorted(BY_INDEX).toList();
   }
@@ -173,32 +177,39 @@ final class Catalog {
             .allMatch(cluster -> last(timeline(cluster)).equals(Optional.of(backup)));
   }
 
-  /** Returns whether a cluster was replaced only by restores that have not been backed up yet. */
+  /**
+   * Returns whether a cluster has been superseded only by restored clusters that have no backups of
+   * their own yet, and so may be test restores.
+   */
   boolean isReplacedProvisionally(Cluster cluster) {
     return !active.contains(cluster)
         && clusters.stream().filter(cluster::isReplacedBy).noneMatch(Cluster::hasBackups);
   }
 
   /**
-   * The result of applying a retention count.
+   * The result of applying the retention policy to the catalog.
    *
    * @param expired the backups to delete
-   * @param successors backups that must be verified before anything is deleted
-   * @param satisfied whether some timeline has as many restorable backups as were asked for
+   * @param successors the latest retained backups, which must be verified before anything is
+   *     deleted
+   * @param satisfied whether some timeline has at least as many restorable backups as the policy
+   *     keeps
    */
   record Retention(Set<CatalogEntry> expired, Set<CatalogEntry> successors, boolean satisfied) {}
 
   /**
-   * Keeps the last {@code keep} counted backups of each active timeline and everything newer. An
-   * abandoned backup therefore expires only when {@code keep} newer ones exist, which leaves time
-   * to undo a mistaken restore.
+   * Determines which backups have expired. On each active timeline, it keeps the last {@code keep}
+   * backups that match {@code counted}, and all newer backups. A backup that a restore left off the
+   * timeline therefore expires only when {@code keep} newer ones exist, which leaves time to undo a
+   * mistaken restore.
    *
-   * @param counted which backups count toward {@code keep}
-   * @param deletable which backups may expire
+   * @param counted selects the backups that count toward {@code keep}
+   * @param deletable selects the backups that may expire
    */
   Retention retain(int keep, Predicate<CatalogEntry> counted, Predicate<CatalogEntry> deletable) {
     Set<CatalogEntry> expired = new HashSet<>(backups.stream().filter(deletable).toList());
-    // The last backup written defines the repository's key.
+    // Always keep the most recently written backup, because it defines the repository's current
+    // encryption key.
     last(backups).ifPresent(expired::remove);
     List<CatalogEntry> latest = new ArrayList<>();
     boolean satisfied = false;

@@ -84,7 +84,10 @@ public record CatalogEntry(
         backup, manifest, 0, Kind.UNKNOWN, keyId, Timeline.of(backup.groupId(), List.of(span)));
   }
 
-  /** Returns the entry that records a restore of this backup as an epoch of the given cluster. */
+  /**
+   * Returns the catalog entry that records a restore of this backup into the given cluster,
+   * starting the given epoch.
+   */
   CatalogEntry restoredAs(String target, long epoch, long newSequence) {
     return new CatalogEntry(
         FORMAT,

@@ -36,7 +36,10 @@ final class CatalogStore {
   private final Repository repository;
   private final String keyId;
 
-  /** Stored entries by their name, and derived entries by the name of their manifest. */
+  /**
+   * The cached catalog entries. A stored entry is keyed by its object name, and an entry derived
+   * from a manifest by the name of that manifest.
+   */
   private final Map<String, CatalogEntry> cache = new HashMap<>();
 
   private final Map<String, Catalog.Unknown> unreadable = new HashMap<>();

@@ -60,7 +60,7 @@ final class EncryptedRepository implements Repository {
         decrypt(name, from, to);
       }
     } finally {
-      Files.deleteIfExists(encrypted); // a leftover would block a retry
+      Files.deleteIfExists(encrypted); // a leftover file would make a retry fail
     }
   }
 

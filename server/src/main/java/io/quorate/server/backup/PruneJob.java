@@ -31,7 +31,10 @@ record PruneJob(
     Predicate<CatalogEntry> scope,
     boolean unreadable,
     @Nullable BackupManifest verified) {
-  /** Matches the objects that backups write, and no others. Group 1 is the key id. */
+  /**
+   * Matches the names of the data objects that backups write, and no other names. Capture group 1
+   * is the encryption key ID.
+   */
   private static final Pattern OBJECT =
       Pattern.compile(
           BackupManifest.OBJECTS
@@ -99,7 +102,8 @@ record PruneJob(
     for (Listed listed : expired) {
       store.repository().delete(listed.name());
     }
-    // A second listing guards against a server whose first one was incomplete.
+    // List the backups again before deleting objects, in case the storage server's first listing
+    // was incomplete.
     List<Listed> remaining = store.list();
     LongSummaryStatistics objects = deleteObjects(remaining);
     store.catalogStore().deleteObsolete();
@@ -112,13 +116,14 @@ record PruneJob(
 
   /**
    * Deletes unreferenced objects, including the uploads of failed backups, and returns their sizes.
-   * No backup is running: the lock excludes them, and one that has lost its lock cannot commit.
+   * This is safe because the prune lock excludes running backups, and a backup that has lost its
+   * own lock cannot commit.
    */
   private LongSummaryStatistics deleteObjects(List<Listed> remaining) throws IOException {
     var deleted = new LongSummaryStatistics();
     Set<String> used = new HashSet<>();
-    Set<String> keysInUse =
-        new HashSet<>(); // an unreadable manifest may need any object of its key
+    // A manifest that cannot be read may refer to any object encrypted with the same key.
+    Set<String> keysInUse = new HashSet<>();
     for (Listed listed : remaining) {
       if (listed.backup() != null) {
         listed

@@ -45,8 +45,8 @@ final class RepositoryLock implements Closeable {
       NodeThreads.platform().name("quorate-backup-marker").unstarted(this::renew);
 
   /**
-   * The start time of the last write of the lock object that completed before the lock could
-   * expire.
+   * The {@link System#nanoTime} at which the last successful renewal of the lock began. A renewal
+   * counts only if it completed before the lock could have expired.
    */
   private volatile long writtenNanos;
 
@@ -114,7 +114,7 @@ final class RepositoryLock implements Closeable {
         long began = nanoTime.getAsLong();
         try {
           bucket.write(name, LOCKED_CONTENT);
-          if (isAlive()) { // otherwise others may have seen it as expired
+          if (isAlive()) { // a late renewal does not revive an expired lock
             writtenNanos = began;
           }
         } catch (IOException e) {

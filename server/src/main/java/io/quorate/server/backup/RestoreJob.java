@@ -111,9 +111,10 @@ public final class RestoreJob {
   }
 
   /**
-   * Records that the backup's cluster was restored in place, which abandons its later backups.
+   * Records in the catalog that the backup was restored into its own running cluster. Later backups
+   * of that cluster are then no longer on the current timeline.
    *
-   * @param epoch the epoch that the restore began
+   * @param epoch the epoch that the restore started
    * @throws IOException if the repository is not writable; the cluster's next backup then records
    *     the restore
    */

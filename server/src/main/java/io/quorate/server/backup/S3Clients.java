@@ -123,7 +123,8 @@ final class S3Clients {
     }
     if (environment.containsKey("AWS_ENDPOINT_URL")
         || environment.containsKey("AWS_ENDPOINT_URL_S3")) {
-      // The variable is empty, which the SDK would try to use as a URL.
+      // The endpoint environment variable is set but empty. The SDK would try to use it as a URL,
+      // so set the default endpoint explicitly.
       return client
           .endpointOverride(URI.create("https://" + S3Client.serviceMetadata().endpointFor(region)))
           .build();
@@ -178,7 +179,10 @@ final class S3Clients {
     }
   }
 
-  /** Retries for 6 to 12 seconds; the SDK's default gives up within a second. */
+  /**
+   * Returns a strategy that retries for 6 to 12 seconds, because the SDK's default gives up within
+   * a second.
+   */
   private static RetryStrategy retries() {
     BackoffStrategy backoff =
         BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(400), Duration.ofSeconds(10));

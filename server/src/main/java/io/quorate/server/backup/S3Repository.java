@@ -46,7 +46,7 @@ final class S3Repository implements Repository {
 
   private static final int NOT_FOUND = 404;
 
-  /** S3's limit for one multipart upload. */
+  /** The maximum number of parts that S3 allows in one multipart upload. */
   private static final int MAX_PARTS = 10_000;
 
   private final S3Client client;
@@ -195,7 +195,8 @@ final class S3Repository implements Repository {
       if (!(e instanceof NoSuchUploadException) && e.statusCode() != NOT_FOUND) {
         throw e;
       }
-      // Most servers reject a retry of a completion whose first response was lost.
+      // If the response to CompleteMultipartUpload was lost, most servers reject the retry even
+      // though the upload succeeded, so check whether the object exists.
       return client.headObject(head -> head.bucket(bucket).key(key));
     }
   }
@@ -316,7 +317,10 @@ final class S3Repository implements Repository {
     requireLock(request.apiCallAttemptTimeout(uploads.partTimeout()));
   }
 
-  /** Prevents a write, including its retries, once the lock may have expired. */
+  /**
+   * Makes an S3 write request, and each of its retries, fail once the repository lock may have
+   * expired.
+   */
   private void requireLock(AwsRequestOverrideConfiguration.Builder request) {
     Runnable check =
         () -> {

@@ -24,7 +24,10 @@ final class Throttle {
         bytesPerSecond == 0 ? null : RateLimiter.create((double) bytesPerSecond / PERMIT_BYTES);
   }
 
-  /** Blocks until the bytes of earlier calls are within the rate. */
+  /**
+   * Accounts for the given bytes, and blocks until the bytes of earlier calls could have been
+   * processed at the configured rate.
+   */
   void acquire(long bytes) {
     if (limiter != null) {
       limiter.acquire(Math.clamp(Math.ceilDiv(bytes, PERMIT_BYTES), 1, Integer.MAX_VALUE));

@@ -47,7 +47,7 @@ public record Timeline(List<Segment> segments, long startSequence) {
     return new Timeline(all, startSequence);
   }
 
-  /** Returns whether the log entry contributed to the state. */
+  /** Returns whether the given log entry is part of this timeline. */
   public boolean contains(String groupId, long term, long index) {
     return segments.stream()
         .anyMatch(

@@ -63,7 +63,10 @@ public final class MemberCache {
     return snapshot.witnesses.contains(id);
   }
 
-  /** Returns whether the member is known to keep data; an unregistered one may be a witness. */
+  /**
+   * Returns whether the member is known to store data. Returns false for a member that is not
+   * registered yet, because it may be a witness (a voter without data).
+   */
   public boolean hasData(String id) {
     Snapshot now = snapshot;
     return now.voters.contains(id)
@@ -72,8 +75,9 @@ public final class MemberCache {
   }
 
   /**
-   * Notes a registration that this leader has proposed. It may not be applied until the new member
-   * counts toward the sync quorum.
+   * Records a member registration that this leader has proposed, so that {@link #hasData} reflects
+   * it immediately. Waiting for the registration to be applied could deadlock, because committing
+   * it may require the new member to count toward the write quorum.
    */
   public void onRegistrationProposed(RegisterNode node) {
     if (node.intendedRole().equals("witness")) {

@@ -113,7 +113,10 @@ public record NodeProfile(
     return new PeerAddress(nodeId, name, grpc, raft, http);
   }
 
-  /** Returns the identity that this node presents to other nodes, with the group field unset. */
+  /**
+   * Returns the identity that this node presents to other nodes. The caller must add the Raft
+   * group, if any.
+   */
   public Identity identity(String nodeId, boolean rejoins) {
     return Identity.newBuilder()
         .setProtocol(PROTOCOL)

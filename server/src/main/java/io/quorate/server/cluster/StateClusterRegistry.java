@@ -42,8 +42,8 @@ public final class StateClusterRegistry implements ClusterRegistry {
   }
 
   /**
-   * Runs a query against a new view. A full sync may close the state during the query; this is
-   * reported as {@code UNAVAILABLE}, as if the state had been closed beforehand.
+   * Runs a query against a new read view of the local state. If a full sync (a copy from another
+   * node) replaces the state during the query, the query fails with {@code UNAVAILABLE}.
    */
   private <T> T read(Function<View, T> query) {
     try (View view = views.get()) {

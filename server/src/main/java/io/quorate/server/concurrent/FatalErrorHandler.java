@@ -44,13 +44,19 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
         : UNOWNED;
   }
 
-  /** A period during which a thread belongs to a node. */
+  /**
+   * A scope within which fatal errors on the current thread are attributed to one node. Closing it
+   * ends the attribution.
+   */
   public interface Scope extends AutoCloseable {
     @Override
     void close();
   }
 
-  /** Makes the calling thread, and the threads that it creates, belong to this node. */
+  /**
+   * Attributes fatal errors on the calling thread, and on the threads that it creates, to this node
+   * until the returned scope is closed.
+   */
   public Scope enter() {
     Thread thread = Thread.currentThread();
     Thread.UncaughtExceptionHandler previous = thread.getUncaughtExceptionHandler();
@@ -58,7 +64,7 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
     return () -> thread.setUncaughtExceptionHandler(previous);
   }
 
-  /** Halts the node if {@code failure} is an error, and otherwise logs it. */
+  /** Halts the node if {@code failure} is an {@link Error}, and otherwise logs it. */
   @Override
   public void uncaughtException(Thread thread, Throwable failure) {
     Error error = errorIn(failure);
@@ -74,9 +80,10 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Halts the node if a failure that was caught, or that completed a future, is an error.
+   * Halts the node if the given failure, which was caught or which completed a future, is an {@link
+   * Error}.
    *
-   * <p>A {@link StackOverflowError} is exempt here. It failed one operation, whose caller is
+   * <p>A {@link StackOverflowError} is exempt. It fails only one operation, whose caller is
    * notified, and a deeply nested request must not be able to stop a node.
    */
   public void check(@Nullable Throwable failure) {
@@ -98,8 +105,9 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Returns the handler that should halt its node, resolving the placeholder if possible. A
-   * standalone server installs its node's handler as the JVM's default.
+   * Returns the handler of the node that should halt. If this handler belongs to no node, the
+   * method falls back to the calling thread's handler and then to the JVM's default handler, which
+   * a standalone server sets to that of its only node.
    */
   @SuppressWarnings("ReferenceEquality")
   private FatalErrorHandler owner() {

@@ -22,11 +22,11 @@ public final class Niceness {
   @SuppressWarnings("restricted") // nodes run with --enable-native-access
   public static void lower() {
     if (!System.getProperty("os.name").equals("Linux")) {
-      return; // elsewhere it affects the whole process
+      return; // on other systems, setpriority affects the whole process
     }
     try {
       Linker linker = Linker.nativeLinker();
-      // setpriority(PRIO_PROCESS, 0 = the caller, nice)
+      // Calls setpriority(PRIO_PROCESS, 0, NICE), where 0 means the calling thread.
       int failure =
           (int)
               linker

@@ -39,7 +39,8 @@ public final class NodeThreads {
     return new ScheduledThreadPoolExecutor(1, platform().name(name).factory()) {
       @Override
       protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-        // A scheduler stores every failure in the task's future, even for execute().
+        // A scheduled executor stores every failure in the task's future, even for execute(), so
+        // the uncaught exception handler would never see it.
         if (task instanceof Future<?> future && future.state() == Future.State.FAILED) {
           FatalErrorHandler.current()
               .uncaughtException(Thread.currentThread(), future.exceptionNow());
@@ -48,14 +49,18 @@ public final class NodeThreads {
     };
   }
 
-  /** Reports an error that completes a future whose result is otherwise ignored. */
+  /**
+   * Passes an {@link Error} that completes the future to the node's {@link FatalErrorHandler}. Use
+   * it for futures whose result is otherwise ignored.
+   */
   public static void watch(CompletableFuture<?> future) {
     whenDone(future, (_, _) -> {});
   }
 
   /**
-   * Runs {@code callback} as {@link CompletableFuture#whenComplete} does. Reports an error that
-   * completes the future or that the callback throws.
+   * Runs {@code callback} as {@link CompletableFuture#whenComplete} does. An {@link Error} that
+   * completes the future or that the callback throws is passed to the node's {@link
+   * FatalErrorHandler}.
    */
   public static <T> void whenDone(
       CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> callback) {

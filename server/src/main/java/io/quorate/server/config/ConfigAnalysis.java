@@ -50,8 +50,8 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   }
 
   /**
-   * Returns the memory that these settings bound. It excludes the rest of the JVM's heap and its
-   * threads.
+   * Returns the total memory that the configured caches and buffers may use. It excludes the rest
+   * of the JVM's heap and its threads.
    */
   long memoryBytes() {
     return config.state().memtable()
@@ -139,7 +139,7 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   private String failures() {
     if (config.node().role() == IntendedRole.WITNESS) {
       return "This node is a witness: it votes but stores no data, so that one of two data nodes"
-                 + " may fail.";
+          + " may fail.";
     }
     ReplicationRole role = config.replication().role();
     if (role != ReplicationRole.NONE) {
@@ -156,7 +156,7 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     int voters = voters();
     if (voters == 0) {
       return "No members are configured: the node waits until it is added to a cluster, whose size"
-                 + " determines the fault tolerance.";
+          + " determines the fault tolerance.";
     }
     String evenCountNote =
         voters % 2 == 0

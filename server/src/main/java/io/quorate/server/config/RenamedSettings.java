@@ -38,7 +38,7 @@ public final class RenamedSettings {
     return CURRENT_NAMES.getOrDefault(key, key);
   }
 
-  /** Returns the name under which builds from before the renaming know a key. */
+  /** Returns the former name of a renamed setting, which older Quorate versions expect. */
   public static String formerName(String key) {
     return CURRENT_NAMES.entrySet().stream()
         .filter(renamed -> renamed.getValue().equals(key))

@@ -344,7 +344,8 @@ final class SettingCatalog {
       preset(
           "raft.log_segment_size",
           bytes(4 * MIB, 128 * MIB), // LogVerifier loads whole segments
-          4 * MIB, // cached segments must die young: a full GC can cause an election
+          // Cached segments must be freed by young-generation GC: a full GC can cause an election.
+          4 * MIB,
           64 * MIB,
           4 * MIB,
           "The size at which a Raft log segment is closed and a new one is started. Each segment is"

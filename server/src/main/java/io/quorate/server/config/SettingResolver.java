@@ -47,8 +47,9 @@ final class SettingResolver {
   }
 
   /**
-   * Reads either the {@code QUORATE_} variables or the unprefixed ones, which may be intended for
-   * another product.
+   * Reads settings from the environment: from the {@code QUORATE_} variables if {@code prefixed} is
+   * true, and otherwise from aliases without that prefix, which may be intended for another
+   * product.
    */
   private Map<String, RawValue> environment(ConfigSources sources, boolean prefixed) {
     Map<String, String> variables = new HashMap<>(sources.environment());
@@ -115,8 +116,9 @@ final class SettingResolver {
   }
 
   /**
-   * Adds the saved settings as a source. Pins the data directory, because its default name derives
-   * from a port that the saved settings may change.
+   * Adds the settings saved at run time as a source of values. The data directory is fixed at its
+   * current value, because its default name is derived from a port that the saved settings may
+   * change.
    */
   private void addSavedSettings(ResolvedSettings others, List<RawValue> settings) {
     if (!settings.isEmpty()) {

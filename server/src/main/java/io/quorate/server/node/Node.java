@@ -219,7 +219,8 @@ public final class Node implements AutoCloseable {
     }
     new DuplicateIdentityCheck(profile, directory, helloClient).run();
     directory.updateOwnAddress(profile.address(directory.nodeId()));
-    RatisHost ratis = // overlaps with discovery by peers
+    // Create the Ratis server now, while the peers are still discovering this node.
+    RatisHost ratis =
         resources.add(
             new RatisHost(
                 directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
@@ -249,8 +250,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Opens the group in the latest epoch. Blocks while this node is sealed for a promotion that is
-   * still in progress.
+   * Opens the group in the latest epoch. If this node has stopped accepting entries for a
+   * promotion, blocks until that promotion is over.
    */
   private void openGroup(RatisHost ratis) throws IOException, InterruptedException {
     NodeContext context =
@@ -271,7 +272,8 @@ public final class Node implements AutoCloseable {
             this::retire);
     GroupLifecycle lifecycle =
         new GroupLifecycle(context, groups, grpc, http, nodes, errors, kvDecorator, admin);
-    // The watcher is closed after the groups, because it may be waiting for one to open.
+    // Close the epoch watcher after the groups, because its thread may be blocked waiting for a
+    // group to open.
     Resources watcherResources = resources.add(new Resources());
     resources.add(groups);
     resources.add(lifecycle);
@@ -333,12 +335,16 @@ public final class Node implements AutoCloseable {
   private void halt(String reason) {
     if (serving.fatalError.complete(reason)) {
       retire(reason);
-      // The failing thread may hold locks, or be one that closing waits for.
+      // Stop on a new thread, because the failing thread may hold locks, or shutdown may have to
+      // wait for that thread to exit.
       NodeThreads.platform().name("quorate-halt").start(this::stop);
     }
   }
 
-  /** Makes this node responsible for errors on all threads of the JVM, for a standalone server. */
+  /**
+   * Makes this node the handler of uncaught exceptions on all threads of the JVM, and runs the
+   * callback on a fatal error. Intended for a standalone server, not for an embedded node.
+   */
   public void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
     var _ = serving.fatalError.thenRun(onFatalError);

@@ -139,7 +139,8 @@ final class NodeAdmin {
     }
     PromotionReply reply = promotions.promote(request);
     if (!request.getMode().isEmpty()) {
-      // The leader is ready before all replicas that the new mode needs have entered the epoch.
+      // After a change of replication mode, the leader is ready before all the replicas that the
+      // new mode requires have entered the new epoch, so wait for them too.
       Waits.until(
           () ->
               serving

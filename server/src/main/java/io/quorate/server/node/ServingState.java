@@ -46,12 +46,18 @@ final class ServingState implements NodeHealth {
     this.retiredReason = directory.haltReason().orElse(null);
   }
 
-  /** Reports on the lifecycle's open group from now on. */
+  /**
+   * Sets the source of the currently open group, from which this node's status and health are
+   * derived.
+   */
   void track(GroupLifecycle lifecycle) {
     group = lifecycle::current;
   }
 
-  /** Reports the watcher's failures, instead of the bootstrap's, while no group is open. */
+  /**
+   * Makes the status show the epoch watcher's latest failure, instead of the bootstrap's, as the
+   * reason why no group is open.
+   */
   void track(EpochWatcher watcher) {
     startupObstacle = watcher::failureReason;
   }
@@ -184,7 +190,10 @@ final class ServingState implements NodeHealth {
                                 : ReplicationRole.REPLICA));
   }
 
-  /** With automatic failover replicas vote too, so only the leader or a sole voter is a primary. */
+  /**
+   * Returns whether this node is the primary. With automatic failover, replicas are voters too, so
+   * a voter counts as the primary only if it is the leader or the only voter.
+   */
   private boolean isPrimary(GroupSpec group, boolean isLeader) {
     return isLeader
         || group.voters().stream()
@@ -194,8 +203,9 @@ final class ServingState implements NodeHealth {
   }
 
   /**
-   * Returns this node's backup source and its rank in the backup schedule, or empty if the node is
-   * not ready or is a witness.
+   * Returns what the backup scheduler needs to know about this node: the source of its data, and
+   * its rank among the nodes that may create the next backup. Returns empty if the node is not
+   * ready or is a witness.
    */
   Optional<BackupScheduler.NodeState> backupTurn() {
     return member()

@@ -13,7 +13,10 @@ import java.util.function.Predicate;
  * reopened for each epoch.
  */
 public final class AutoFailoverCommit implements CommitPolicy, SyncQuorum {
-  /** Facts about the members that the Raft configuration lacks. Each predicate takes a peer id. */
+  /**
+   * Lookups of member properties that the Raft configuration does not record, such as whether a
+   * member is a witness. Each predicate takes a peer id.
+   */
   public record Peers(
       Predicate<String> isWitness,
       Predicate<String> hasData,
@@ -24,7 +27,10 @@ public final class AutoFailoverCommit implements CommitPolicy, SyncQuorum {
   private final EffectiveMode mode;
   private final Peers peers;
 
-  /** Whether the epoch began with a recovery, and too few members have returned for the quorum. */
+  /**
+   * Whether the sync quorum is temporarily lowered, because the epoch started with a forced
+   * promotion and too few members have rejoined since then.
+   */
   private volatile boolean reduced;
 
   AutoFailoverCommit(Replicator replicator, EffectiveMode mode, Peers peers) {

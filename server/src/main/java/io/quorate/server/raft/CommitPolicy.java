@@ -35,7 +35,10 @@ public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, Auto
     return false;
   }
 
-  /** Returns whether the log or the epoch records the primary, so that other members know of it. */
+  /**
+   * Returns whether an appointed primary is recorded in the Raft log or in the epoch's metadata, so
+   * that the other members know about it.
+   */
   default boolean hasRecordedPrimary() {
     return false;
   }

@@ -32,7 +32,8 @@ public final class CommitPolicySelector implements Supplier<CommitPolicy> {
     if (hasAutoFailover) {
       return autoFailover;
     }
-    // A new primary records itself only once all members can read such an entry.
+    // A new primary is recorded in the log only once all members support that entry type. Until
+    // then, this node's configuration determines the policy.
     return configuredWithPrimary && primary.isLocalPrimary() ? primary : MajorityCommit.INSTANCE;
   }
 }

@@ -18,8 +18,8 @@ public interface Consensus {
   String self();
 
   /**
-   * Returns the group as it was when this node entered it. See {@link #membership} for the current
-   * members.
+   * Returns the group's configuration at the time this node joined it. See {@link #membership} for
+   * the current members.
    */
   GroupSpec origin();
 
@@ -54,8 +54,9 @@ public interface Consensus {
   boolean isBecomingLeader();
 
   /**
-   * Returns what this restarted primary is waiting for, or empty if it is not waiting. The primary
-   * is not ready while it waits. See {@link EpochConfirmation}.
+   * After a restart, a primary serves no requests until replicas confirm that it is still the
+   * primary. Returns a message that says which replicas it is waiting for, or empty if it is not
+   * waiting. See {@link EpochConfirmation}.
    */
   default Optional<String> unconfirmedReason() {
     return Optional.empty();
@@ -69,8 +70,8 @@ public interface Consensus {
   }
 
   /**
-   * Returns the oldest change to {@link #replicas} that is not yet in effect, if any. All later log
-   * entries wait for that change.
+   * Returns the oldest pending change to the in-sync set ({@link #replicas}), if any. Later log
+   * entries are not applied until that change takes effect.
    */
   default Optional<ReplicaSet> nextReplicas() {
     return Optional.empty();
@@ -103,8 +104,9 @@ public interface Consensus {
   Duration minElectionTimeout();
 
   /**
-   * Returns how long a healthy member may go without sending a message: {@code minimum}, or the
-   * minimum election timeout if that is longer, since heartbeats are then less frequent.
+   * Returns how long a member may be silent before it is considered unresponsive: the greater of
+   * {@code minimum} and the minimum election timeout. Clusters with long election timeouts send
+   * heartbeats less often.
    */
   default Duration unresponsiveAfter(Duration minimum) {
     Duration configured = minElectionTimeout();

@@ -3,8 +3,8 @@ package io.quorate.server.raft;
 import io.quorate.command.TermIndex;
 
 /**
- * Lets failure detection start a Raft election early, which {@code Consensus} does not allow.
- * Thread-safe.
+ * Lets the failure detector start a Raft election without waiting for the election timeout. The
+ * {@code Consensus} interface has no such operation. Thread-safe.
  */
 public interface ElectionControl {
   /** Returns the term and index of the last entry in this node's log. */

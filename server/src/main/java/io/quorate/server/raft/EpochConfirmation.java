@@ -45,8 +45,8 @@ public final class EpochConfirmation {
   }
 
   /**
-   * Returns whether the unresponsive members are too few for a promotion. A removed member can
-   * never confirm, so it does not count as unresponsive.
+   * Returns whether the unresponsive members are too few to have promoted a new primary on their
+   * own. Members that were removed from the cluster can never respond, so they are not counted.
    */
   private static boolean isOutvoted(Set<String> unresponsive, ReplicaSet set) {
     Set<String> others = new HashSet<>(set.members());

@@ -139,11 +139,14 @@ public record EpochHistory(
         .findFirst()
         .map(
             abandoned -> {
-              // The current epoch shares entries with the abandoned branch only up to the fork.
+              // The target entry is in an epoch that an earlier rollback abandoned. The current
+              // epoch shares entries with that branch of the history only up to the point where
+              // the two diverged.
               var ancestors =
                   new ArrayList<>(
                       ancestorsThrough(last, history.minEndSince(abandoned.id).orElseThrow()));
-              // The branch's own ancestors move with it and keep their end positions.
+              // Reorder the list so that the abandoned epoch comes last. Its own ancestors move
+              // with it and keep their end positions.
               Collections.rotate(ancestors, -1 - ancestors.indexOf(abandoned));
               ancestors.removeLast();
               ancestors.add(
@@ -187,8 +190,9 @@ public record EpochHistory(
     if (otherHistory == null) {
       return direct;
     }
-    // If an abandoned branch was resumed, a common ancestor may yield a later shared position than
-    // the direct lookup.
+    // A restore can resume an epoch that was abandoned earlier. In that case, an ancestor common
+    // to both histories may give a later shared position than looking up the earlier epoch
+    // directly.
     Stream<TermIndex> shared =
         otherHistory.ancestors.stream()
             .filter(theirAncestor -> minEndSince(theirAncestor.id).isPresent())
@@ -225,9 +229,10 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether an entry of an earlier epoch may have been committed. A lossless promotion
-   * keeps every committed entry, so an entry that it discarded was never committed. Neither was an
-   * entry of an epoch that is not an ancestor, because such an epoch never took effect.
+   * Returns whether the entry at this position, from an earlier epoch, may have been committed. A
+   * lossless promotion keeps every committed entry, so any entry that it discarded was uncommitted.
+   * Entries from an epoch that is not an ancestor were not committed either, because that epoch
+   * never took effect.
    */
   public boolean mayHaveCommitted(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
@@ -240,7 +245,7 @@ public record EpochHistory(
         return position.compareTo(ancestors.get(i).end()) <= 0
             || next.forced
             || next.restored
-            || next.epoch < epoch; // a restore reordered the ancestors; see upTo
+            || next.epoch < epoch; // a restore reordered the ancestors; see ancestorsUpTo
       }
     }
     return false;
@@ -273,9 +278,10 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether this history safely superseded the other one, whose own epochs then never took
-   * effect. This is the case if this history continued from the fork in a higher epoch and without
-   * data loss, because the members that started that epoch would have known of any epoch in effect.
+   * Returns whether this history can replace the other one without an operator's decision. This is
+   * the case if, after the two diverged, this history continued in a higher epoch through a
+   * lossless promotion. The other history's later epochs then never took effect, or the members in
+   * that promotion would have known about them.
    */
   public boolean supersedes(EpochHistory other) {
     Ancestor first =

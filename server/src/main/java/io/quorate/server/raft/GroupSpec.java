@@ -88,14 +88,18 @@ public record GroupSpec(
     return lineage != null && lineage.founding().elected();
   }
 
-  /** Returns whether the mode that the epoch started with overrides every node's configuration. */
+  /**
+   * Returns whether the replication mode is recorded in this epoch's metadata, in which case it
+   * overrides the mode in every node's configuration.
+   */
   public boolean recordsMode() {
     return lineage != null && lineage.modeRecorded();
   }
 
   /**
-   * Returns the term that precedes this epoch's first term. Even two epochs with the same number
-   * use disjoint terms, except with a probability of one in a million.
+   * Returns the Raft term just before this epoch's first term. Each epoch has its own range of
+   * terms. Even two epochs with the same number have different ranges, except with a probability of
+   * one in a million.
    */
   public long termBefore() {
     return lineage == null

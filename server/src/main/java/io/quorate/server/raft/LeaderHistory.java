@@ -117,9 +117,9 @@ public final class LeaderHistory {
   }
 
   /**
-   * Returns the start of the time window in which a stall could have cost this node its leadership
-   * of the term. The window starts {@code before} ahead of the observed loss of leadership, but no
-   * earlier than the node's election.
+   * Returns the start of the period to check for stalls that could explain why this node lost
+   * leadership in the given term. The period starts {@code before} earlier than the observed loss
+   * of leadership, but not before the node was elected.
    */
   public long stallWindowStartNanos(long term, Duration before) {
     long ended = endNanos(term);
@@ -165,8 +165,8 @@ public final class LeaderHistory {
         }
       }
       case LEADER -> {
-        // Ratis changes the role before it reports the election. Wait for that report, or this
-        // node would appear to be its own predecessor.
+        // Ratis switches the role to leader before it sends the leader-change notification. Wait
+        // for the notification; otherwise this node would be recorded as its own predecessor.
         if (now.term() == last.term() && last.readyNanos() != 0) {
           leaderContactNanos = nanoTime.getAsLong();
           candidateSinceNanos = 0;

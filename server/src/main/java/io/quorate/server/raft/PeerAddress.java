@@ -19,9 +19,9 @@ public record PeerAddress(String id, String name, String grpc, String raft, Stri
   }
 
   /**
-   * Returns whether the two peers share a name or a gRPC address, in which case only one of them
-   * can be a member. The address matters because a primary that is missing replicas may not know a
-   * peer's name yet.
+   * Returns whether the two peers have the same name or gRPC address, in which case only one of
+   * them can be a member. Addresses are compared too because a primary without enough replicas may
+   * not have registered a peer's name yet.
    */
   public boolean conflictsWith(PeerAddress other) {
     return name.equals(other.name) || grpc.equals(other.grpc);

@@ -65,8 +65,8 @@ public final class PrimaryCommit implements CommitPolicy {
 
   /** Returns the mode that this node enforces as the primary, given the in-sync set in effect. */
   public EffectiveMode mode(Optional<ReplicaSet> current) {
-    // Until the first entry of an epoch takes effect, the state still describes the previous
-    // epoch.
+    // Until the first entry of a new epoch takes effect, the in-sync set in the state machine is
+    // still that of the previous epoch.
     return EffectiveMode.of(
         config,
         replicator.origin(),
@@ -102,7 +102,8 @@ public final class PrimaryCommit implements CommitPolicy {
 
   private Optional<String> quorumShortfall(ReplicaSet current) {
     if (replicator.isBecomingLeader()) {
-      return Optional.empty(); // no contact yet; writes wait for it
+      // The new leader has not contacted the replicas yet, so writes wait instead of failing.
+      return Optional.empty();
     }
     Membership membership = replicator.membership();
     List<String> listed =

@@ -53,24 +53,26 @@ final class QuorumRules {
   record EpochStart(Ballot ballot, boolean forced, Set<String> dropped) {}
 
   /**
-   * The index at which a term starts in a log. The state machine keeps these for its entire
-   * history.
+   * The index of the first log entry of a term. The state machine retains one such record for every
+   * term in its history.
    */
   record TermStart(EpochStart epochStart, long term, long first) {}
 
   // ---- Promotion quorums ----
 
   /**
-   * Returns whether the sealed members are sufficient to start the next epoch: no entry below the
-   * high watermark is lost, and no competing epoch can be started.
+   * Returns whether the sealed members (those that have stopped accepting entries for a promotion)
+   * are sufficient to start the next epoch. They are if no entry below the high watermark can be
+   * lost and no competing promotion can succeed.
    */
   static boolean isPromotionQuorum(Configuration config, long sealed) {
     return intersectsWriteQuorums(config, sealed) && hasMajorityOfVotes(config, sealed);
   }
 
   /**
-   * Returns whether some sealed log contains every entry that reached the write quorum. This is the
-   * case if the primary is sealed, or if the sealed members intersect every possible write quorum.
+   * Returns whether at least one sealed member (one that has stopped accepting entries for a
+   * promotion) has every entry that reached the write quorum. This is the case if the primary is
+   * sealed, or if the sealed members intersect every possible write quorum.
    */
   static boolean intersectsWriteQuorums(Configuration config, long sealed) {
     int replicas = Long.bitCount(config.members) - 1;
@@ -79,9 +81,9 @@ final class QuorumRules {
   }
 
   /**
-   * Returns whether the sealed members have a majority of the votes, which rules out a competing
-   * promotion. To keep the number of votes odd, the primary has no vote if the number of members is
-   * even.
+   * Returns whether the members that take part in a promotion ({@code sealed}) hold a majority of
+   * the votes, which rules out a competing promotion. To keep the number of votes odd, the primary
+   * has no vote if the number of members is even.
    */
   private static boolean hasMajorityOfVotes(Configuration config, long sealed) {
     boolean odd = Long.bitCount(config.members) % 2 == 1;
@@ -133,8 +135,8 @@ final class QuorumRules {
   // ---- Rules for a promotion ----
 
   /**
-   * Returns whether a node that has promised one ballot may be sealed for, or follow, another
-   * ballot.
+   * Returns whether a node that has promised one ballot may accept a promotion attempt, or a
+   * primary, with the requested ballot, as in Paxos.
    */
   static boolean accepts(Ballot promised, Ballot requested) {
     return requested.epoch() > promised.epoch() || requested.equals(promised);
@@ -155,19 +157,22 @@ final class QuorumRules {
   }
 
   /**
-   * Returns whether the sealed members can start the next epoch without risking data loss.
+   * Returns whether the sealed members (those that have stopped accepting entries for a promotion)
+   * can start the next epoch without risking data loss.
    *
-   * @param inDoubt the configurations in the most up-to-date sealed log that may be in effect
+   * @param inDoubt the configurations that may be in effect according to the most up-to-date log
+   *     among those members
    */
   static boolean canStartEpoch(List<Configuration> inDoubt, long sealed) {
     return inDoubt.stream().allMatch(candidate -> isPromotionQuorum(candidate, sealed));
   }
 
   /**
-   * Returns the data loss that a promotion with the sealed members would cause.
+   * Returns the data loss that a promotion would cause if only the members in {@code sealed} took
+   * part in it.
    *
-   * @param best the last position in the most up-to-date sealed log
-   * @param highWatermark the highest high watermark that any sealed member has received
+   * @param best the last position in the most up-to-date log among those members
+   * @param highWatermark the latest high watermark that any of those members has received
    */
   static Quorums.Loss estimateLoss(
       List<Configuration> inDoubt, long sealed, TermIndex best, TermIndex highWatermark) {
@@ -186,8 +191,8 @@ final class QuorumRules {
   // ---- Diverged histories ----
 
   /**
-   * Returns the last index that two logs share. A rejoining member exports its entries beyond that
-   * index.
+   * Returns the last index that two logs have in common. A member that rejoins the cluster saves
+   * its entries after that index to rollback files.
    */
   static long lastCommonIndex(
       List<TermStart> mine, long myLast, List<TermStart> theirs, long theirLast) {

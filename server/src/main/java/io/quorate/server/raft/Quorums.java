@@ -19,7 +19,8 @@ public final class Quorums {
   /**
    * The data loss that a promotion would cause.
    *
-   * @param known the number of entries that reached the write quorum but are in no sealed log
+   * @param known the number of entries that reached the write quorum but are missing on all members
+   *     that take part in the promotion
    * @param exact whether {@code known} is exact rather than a lower bound
    * @param mayLoseMore whether further entries may be lost, and the old primary may still be
    *     acknowledging writes
@@ -89,10 +90,11 @@ public final class Quorums {
   }
 
   /**
-   * Returns whether the sealed members can start the next epoch without risking data loss.
+   * Returns whether the sealed members (those that have stopped accepting entries for a promotion)
+   * can start the next epoch without risking data loss.
    *
-   * @param inDoubt the in-sync sets in the most up-to-date sealed log that may be in effect, oldest
-   *     first
+   * @param inDoubt the in-sync sets that may be in effect according to the most up-to-date log
+   *     among those members, oldest first
    */
   public static boolean canStartEpoch(List<ReplicaSet> inDoubt, Set<String> sealed) {
     NodeNumbers numbers = new NodeNumbers(inDoubt);
@@ -125,11 +127,12 @@ public final class Quorums {
   }
 
   /**
-   * Returns the data loss that would result if the sealed members started the next epoch.
+   * Returns the data loss that a promotion would cause if only the members in {@code sealed} took
+   * part in it.
    *
    * @param inDoubt the in-sync sets that may be in effect, as for {@link #canStartEpoch}
-   * @param best the last position in the most up-to-date sealed log
-   * @param highWatermark the highest high watermark that any sealed member has received
+   * @param best the last position in the most up-to-date log among those members
+   * @param highWatermark the latest high watermark that any of those members has received
    */
   public static Loss lossOf(
       List<ReplicaSet> inDoubt, Set<String> sealed, TermIndex best, TermIndex highWatermark) {
@@ -156,14 +159,16 @@ public final class Quorums {
     List<ReplicaSet> sets = new ArrayList<>();
     if (group.lineage() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
       if (lacksInheritedEntries(group.lineage(), end)) {
-        // A later write quorum proves nothing about entries acknowledged under an earlier one.
+        // Include the in-sync sets of earlier epochs too. The new epoch's write quorum does not
+        // show which members have the entries that were acknowledged in those epochs.
         long since = TermHistory.epochOf(applied.term());
         logged.stream().filter(set -> set.epoch() >= since).forEach(sets::add);
       }
       if (!group.lineage().founding().forced()) {
         sets.addAll(group.lineage().before());
       }
-      sets.add(group.lineage().founding()); // counts as the epoch's first entry
+      // Treat the epoch's initial in-sync set as if it were the epoch's first log entry.
+      sets.add(group.lineage().founding());
     }
     logged.stream().filter(set -> set.epoch() == group.epoch()).forEach(sets::add);
     if (sets.isEmpty() || group.isElected()) {
@@ -192,8 +197,9 @@ public final class Quorums {
    */
   private static final class NodeNumbers {
     /**
-     * The primary's number in a group with elections. No member gets the primary's special
-     * treatment there, because an elected leader's log may lack committed entries.
+     * The placeholder for the primary's node number in a group that elects its leader. The quorum
+     * rules assume that a primary has every committed entry. In such a group, that cannot be
+     * assumed of any one member.
      */
     private static final int NO_PRIMARY = -1;
 

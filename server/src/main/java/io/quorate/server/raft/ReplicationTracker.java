@@ -50,7 +50,7 @@ public final class ReplicationTracker {
     private boolean replied;
     private volatile Runnable wake = () -> {};
 
-    /** Sets the callback that wakes this follower's log appender. */
+    /** Sets the callback that wakes the leader thread that replicates the log to this follower. */
     public void setWakeCallback(Runnable appender) {
       wake = appender;
     }

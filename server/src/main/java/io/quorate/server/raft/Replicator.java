@@ -5,7 +5,10 @@ import java.util.Optional;
 
 /** The complete interface to a Raft group, for components that monitor or change its membership. */
 public interface Replicator extends Consensus, ReplicationProgress, Reconfigurable {
-  /** How long a peer may go without responding, unless the election timeout is longer. */
+  /**
+   * How long a peer may go without responding before it is considered unresponsive. The minimum
+   * election timeout is used instead if it is longer.
+   */
   Duration CONTACT_TIMEOUT = Duration.ofSeconds(1);
 
   /**

@@ -7,7 +7,8 @@ public enum Role {
   CANDIDATE,
   LEARNER,
   /**
-   * The node is not an active member: it is starting or joining, or its Ratis division is closed.
+   * The node is not an active member: it is starting or joining, or its local Raft member is
+   * stopped.
    */
   NONE;
 

@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs random histories against real states and a real repository, and compares the repository with
- * a model in which a timeline is simply a list of backups.
+ * Runs random sequences of backups, restores and prunes against real storage and a real repository,
+ * and compares the repository with a model in which a timeline is simply a list of backups.
  */
 class BackupHistoryTest {
   private static final int HISTORIES = Boolean.getBoolean("quorate.full") ? 40 : 2;
   private static final int STEPS = 30;
 
-  /** Key 0 stands for no encryption. */
+  /** The number of encryption keys to choose from, including key 0, which means no encryption. */
   private static final int KEYS = 3;
 
   @Test
@@ -64,7 +64,7 @@ class BackupHistoryTest {
     private SourceNode node;
     private long epoch = 1;
 
-    // The model.
+    // The following fields model the expected contents of the backup repository.
     private final List<ModelBackup> existing = new ArrayList<>();
     private final List<String> timeline = new ArrayList<>();
     private int key;

@@ -297,8 +297,8 @@ class BackupStoreTest {
   }
 
   /**
-   * The first backups of a cluster that was recreated after data loss are empty, and must not
-   * replace the old ones.
+   * A cluster that was recreated after data loss starts with empty backups, which must not replace
+   * the backups of the original cluster.
    */
   @Test
   void backupsOfAnotherClusterDoNotReplaceExistingOnes() throws Exception {
@@ -384,7 +384,10 @@ class BackupStoreTest {
         second.copiedBytes() + " of " + second.backup().sizeBytes());
   }
 
-  /** Uses a freshly loaded store, whose files RocksDB would soon compact. */
+  /**
+   * Checks that a second backup is incremental even right after a bulk load, when RocksDB is about
+   * to compact the files of the first backup.
+   */
   @Test
   void aChangeOfOnePercentAfterAnImportCopiesATenthAtMost() throws Exception {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -518,7 +521,9 @@ class BackupStoreTest {
     backups = BackupStore.open(repositoryDir.toString(), key("former", "a"), ProgressListener.NONE);
     backup();
     Set<String> former = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
-    node.put("key", "later"); // ids sort by second, and then by index
+    // Backup IDs sort by second and then by log index, so this write makes the next backup sort
+    // later.
+    node.put("key", "later");
     backups =
         BackupStore.open(repositoryDir.toString(), key("present", "b"), ProgressListener.NONE);
     new BackupJob(backups, node, new BackupJob.Options(false, true, 0)).run(node.asSource());

@@ -343,7 +343,9 @@ class S3RepositoryTest {
       node.put("key", "value");
       var _ = new BackupJob(encryptedStore("a"), node).run(node.asSource());
       Set<String> former = Set.copyOf(repository.list(BackupManifest.OBJECTS).keySet());
-      node.put("key", "later"); // ids sort by second, and then by index
+      // Backup IDs sort by second and then by log index, so this write makes the next backup sort
+      // later.
+      node.put("key", "later");
       BackupStore present = encryptedStore("b");
       var _ =
           new BackupJob(present, node, new BackupJob.Options(false, true, 0)).run(node.asSource());
@@ -385,7 +387,10 @@ class S3RepositoryTest {
     }
   }
 
-  /** The backup could otherwise upload files that the prune has already selected for deletion. */
+  /**
+   * A backup that started during a prune could upload files that the prune has already selected for
+   * deletion.
+   */
   @Test
   void noBackupBeginsWhileAPruneDeletes() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));

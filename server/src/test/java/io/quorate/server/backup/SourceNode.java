@@ -36,7 +36,10 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   private final Engine engine;
   private final CheckpointServer checkpoints;
 
-  /** The number of files that can still be read before the backup process is simulated to crash. */
+  /**
+   * The number of checkpoint files that can still be read before a crash of the backup process is
+   * simulated.
+   */
   final AtomicInteger filesLeft = new AtomicInteger(Integer.MAX_VALUE);
 
   SourceNode(Path directory) throws IOException {

@@ -62,8 +62,8 @@ class EpochHistoryTest {
   }
 
   /**
-   * The first primary of the third epoch had not yet received all entries that the second epoch
-   * started from.
+   * The third epoch was started by a primary that had received only some of the entries inherited
+   * by the second epoch, so the remaining entries are discarded.
    */
   @Test
   void excludesEntriesThatALaterEpochDiscarded() {
@@ -85,7 +85,10 @@ class EpochHistoryTest {
     assertFalse(third.containsEntry(new TermIndex(SECOND, 101)));
   }
 
-  /** The skipped epoch acknowledged writes that no member of the forced epoch knew of. */
+  /**
+   * A forced promotion started epoch 3 without knowing about epoch 2, which had acknowledged
+   * writes. The two histories therefore conflict.
+   */
   @Test
   void conflictsWithAnEpochThatAForcedPromotionSkipped() {
     GroupSpec second = epoch("second", 2, new Ancestor("first", 1, 3, 100, false));
@@ -102,7 +105,10 @@ class EpochHistoryTest {
     assertTrue(fourth.isConflict(second, new TermIndex(SECOND, 500)));
   }
 
-  /** The member's writes build on a forced promotion that the other history does not contain. */
+  /**
+   * A member conflicts with a history if the member's log continues from a forced promotion that is
+   * missing from that history.
+   */
   @Test
   void conflictsWithAnyLogThatContainsAnUnknownForcedEpoch() {
     Ancestor first = new Ancestor("first", 1, 3, 100, false);

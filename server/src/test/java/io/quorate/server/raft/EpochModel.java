@@ -226,8 +226,8 @@ final class EpochModel {
     if (rejoins) {
       invariants.checkDrop(state, r, theirs);
     }
-    // A rejoining member switches its log atomically, up to and including the first entry of the
-    // current epoch.
+    // A rejoining member atomically replaces its diverged log with the primary's log, up to and
+    // including the first entry of the current epoch.
     int first =
         bug == InjectedBug.NON_ATOMIC_REJOIN ? split : Math.max(split, theirs.epochStart.length);
     ModelLog log =

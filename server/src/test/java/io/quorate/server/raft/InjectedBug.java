@@ -20,9 +20,12 @@ enum InjectedBug {
   NO_MAJORITY(2, ModelScenario.of(3, 3, TWO, 1, 0, 0, 1, 0)),
   /** A promotion considers only the first configuration in the log. */
   OLD_CONFIGURATION(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 1, 0)),
-  /** A node loses its seal when it restarts. */
+  /** A node that has stopped accepting entries for a promotion forgets this when it restarts. */
   SEAL_NOT_DURABLE(1, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
-  /** A sealed member continues to accept appends. */
+  /**
+   * A member continues to accept entries from the old primary after promising a promotion
+   * coordinator that it would stop.
+   */
   SEAL_REJECTS_NOTHING(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /**
    * A coordinator that gets no response asks a second node to start the epoch with the same ballot.
@@ -45,11 +48,17 @@ enum InjectedBug {
   UNCONFIRMED_READ(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** A restarted primary serves reads immediately. */
   READ_AFTER_RESTART(2, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
-  /** A promotion is reported as lossless based only on the number of sealed replicas. */
+  /**
+   * A promotion is reported as lossless based only on the number of replicas that have stopped
+   * accepting entries for it.
+   */
   LOSSLESS_BY_COPY_COUNT(3, ModelScenario.of(3, 3, ONE, 1, 0, 1, 1, 0)),
   /** The higher epoch always wins, even if the histories have diverged. */
   NO_CONFLICT_CHECK(3, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
-  /** A higher ballot cannot replace an existing seal. */
+  /**
+   * A member that has made a promise to one promotion rejects a later promotion with a higher
+   * ballot.
+   */
   NO_PREEMPTION(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** A removed member does not receive the entry that removes it. */
   FORGET_REMOVED(4, ModelScenario.of(2, 2, ONE, 1, 0, 0, 0, 1)),

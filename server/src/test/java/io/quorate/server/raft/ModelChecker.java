@@ -69,7 +69,10 @@ public final class ModelChecker {
     }
   }
 
-  /** A node's log and epoch at the time it was sealed. */
+  /**
+   * A node's log and epoch at the time it was sealed, that is, when it stopped accepting entries
+   * for a promotion.
+   */
   private record Sealed(ModelLog log, Epoch entered) {}
 
   /** A promotion attempt and the epoch that it may start. */
@@ -188,8 +191,8 @@ public final class ModelChecker {
   }
 
   /**
-   * Returns the latest epoch that a sealed member was in and that the new epoch lists as an
-   * ancestor.
+   * Returns the parent of a new epoch: the latest of its listed ancestors that contained a member
+   * taking part in the promotion.
    */
   private Epoch parent(Epoch epoch, EpochHistory history) {
     return epoch.sealed.values().stream()
@@ -225,8 +228,8 @@ public final class ModelChecker {
   }
 
   /**
-   * Returns the log without the trailing markers for inherited data loss, which are not real
-   * entries.
+   * Returns the log without its trailing placeholder entries. The checker adds those to record that
+   * an operator accepted data loss in an earlier epoch; the server never appended them.
    */
   private ModelLog appended(ModelLog log) {
     return log == empty || logs.containsValue(log) ? log : appended(log.before);

@@ -126,8 +126,8 @@ final class ModelInvariants {
   }
 
   /**
-   * Checks the loss estimate. Any earlier high watermark may be the highest one that a sealed
-   * member received.
+   * Checks a promotion's estimate of how many acknowledged entries it loses. Tries every past high
+   * watermark, because any of them may be the latest one known to the participating members.
    */
   void checkLoss(ModelState state, ModelLog best, long sealed) {
     for (int a = 0; a < state.epochs.length; a++) {

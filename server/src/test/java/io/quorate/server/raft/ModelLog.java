@@ -15,8 +15,8 @@ import java.util.Set;
  */
 final class ModelLog {
   /**
-   * The fields that distinguish the entries that can follow a log. A configuration without members
-   * represents a write.
+   * The identity of a log entry, used as the key for interning logs. An entry whose configuration
+   * has no members represents a client write.
    */
   private record Entry(int ballot, int restarts, Configuration configuration) {}
 

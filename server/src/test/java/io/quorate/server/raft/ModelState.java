@@ -66,7 +66,8 @@ final class ModelState {
    *
    * @param replicated the longest log that reached the write quorum in this epoch, and so was
    *     applied, readable and acknowledged
-   * @param best the most up-to-date log that the coordinator has sealed
+   * @param best the most up-to-date log among the members that have stopped accepting entries for
+   *     this promotion
    */
   record Epoch(ModelLog replicated, ModelLog best, long sealed, boolean started) {}
 

@@ -51,7 +51,8 @@ class QuorumRulesAgreementTest {
                   mine.termStarts(), mine.length, theirs.termStarts(), theirs.length),
               next.history().forkPoint(member.group).orElseThrow().index());
           checkConflict(next, member.group, mine);
-          checkConflict(next, member.group, mine.epochStart.before); // no entry of its own epoch
+          // Also check the member before it has received any entry of its own epoch.
+          checkConflict(next, member.group, mine.epochStart.before);
         }
       }
     }
@@ -74,7 +75,9 @@ class QuorumRulesAgreementTest {
         ModelLog log = epoch.log.prefix(random.nextInt(1, epoch.log.length + 1));
         ModelLog applied = log.prefix(random.nextInt(1, log.length + 1));
         if (applied.isConfiguration) {
-          continue; // the server also knows that an applied configuration is in effect
+          // Skip this case: unlike the model, the server knows that an applied configuration is in
+          // effect.
+          continue;
         }
         List<ReplicaSet> logged = new ArrayList<>();
         for (ModelLog part = log; part != applied; part = part.before) {

@@ -29,8 +29,8 @@ class QuorumRulesTest {
   void aPromotionQuorumIntersectsEveryPromotionAndWriteQuorum(Configuration config) {
     for (long sealed = 0; sealed <= config.members(); sealed++) {
       if (QuorumRules.isPromotionQuorum(config, sealed)) {
-        // Checking the full complement is enough, because a subset of it cannot be a quorum
-        // otherwise.
+        // It is enough to check the set of all remaining members. If that set is not a quorum,
+        // neither is any subset of it.
         long others = config.members() & ~sealed;
         assertFalse(
             QuorumRules.isPromotionQuorum(config, others),

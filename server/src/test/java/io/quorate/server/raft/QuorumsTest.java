@@ -34,7 +34,10 @@ class QuorumsTest {
         .collect(Collectors.toCollection(HashSet::new));
   }
 
-  /** A minimum of 9 means that no number of replicas is sufficient. */
+  /**
+   * Each row gives the number of replicas, the write quorum, and the minimum number of replicas
+   * needed for a promotion. A minimum of 9 means that no number is sufficient.
+   */
   @ParameterizedTest
   @CsvSource({
     "1, 1, 9", "1, 2, 1", "2, 1, 9", "2, 2, 2", "2, 3, 2", "3, 1, 9", "3, 2, 3", "3, 3, 2",
@@ -99,7 +102,10 @@ class QuorumsTest {
     assertTrue(Quorums.isInEffect(next, set(3, 2), Set.of("p", "r1")));
   }
 
-  /** The expected numbers come from the quorum table in the design and exclude the primary. */
+  /**
+   * Each row gives the number of replicas, the write quorum, and how many replicas (excluding the
+   * primary) must confirm a read according to the design's quorum table.
+   */
   @ParameterizedTest
   @CsvSource({
     "1, 1, 0", "1, 2, 1", "2, 1, 0", "2, 2, 1", "2, 3, 1", "3, 1, 0", "3, 2, 1", "3, 3, 2",

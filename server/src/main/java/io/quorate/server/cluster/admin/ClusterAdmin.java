@@ -130,7 +130,7 @@ public final class ClusterAdmin implements ClusterApi {
             call,
             () ->
                 leadershipTransfer.stepDown(
-                    // Version 0.1 clients send "step-down".
+                    // Clients of Quorate 0.1 spell the trigger "step-down" instead of "step_down".
                     orElse(request.getTrigger(), "step_down").replace('-', '_'),
                     requestedBy,
                     call.deadline()),

@@ -55,7 +55,7 @@ final class LeaderForwarder {
     } catch (RequestException e) {
       var error = e.error();
       boolean unsent =
-          error.getNode().isEmpty() // errors from another node carry its name
+          error.getNode().isEmpty() // a remote error would name its node
               && error.getCode() == ErrorCode.UNAVAILABLE
               && error.getOutcome() == Outcome.NOT_APPLIED;
       throw unsent

@@ -33,7 +33,10 @@ public final class Bootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
   private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(1);
 
-  /** How long a restarting node waits for the other members to respond to Hello. */
+  /**
+   * How long a restarting node waits for the other members to respond to its Hello (discovery)
+   * requests.
+   */
   private static final Duration RESTART_HELLO_TIMEOUT = Duration.ofMillis(500);
 
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(5);
@@ -49,8 +52,8 @@ public final class Bootstrap {
   private volatile boolean confirmed;
 
   /**
-   * The {@link System#nanoTime} until which a sole initial member waits to be contacted by an
-   * existing cluster.
+   * The {@link System#nanoTime} until which a node that is configured as the only initial member
+   * waits to be contacted by an existing cluster before it bootstraps a new one.
    */
   private volatile long listenDeadlineNanos = System.nanoTime();
 
@@ -184,10 +187,11 @@ public final class Bootstrap {
    * the directory is confirmed.
    */
   public Optional<String> clusterMismatch() {
+    // Check for a rival cluster only if this node is alone; otherwise either one may be obsolete.
     Optional<GroupSpec> formed = identity.enteredGroup();
     Optional<String> second =
         formed
-            .filter(own -> own.peers().size() == 1) // otherwise either may be obsolete
+            .filter(own -> own.peers().size() == 1)
             .flatMap(
                 own ->
                     state
@@ -313,9 +317,9 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns whether a Hello response is relevant. A node that is not a configured member counts
-   * only if its cluster name matches, because it may belong to a cluster that used this address
-   * earlier.
+   * Returns whether a response to a Hello (discovery) request should affect the bootstrap decision.
+   * A response from a node that is not a configured member counts only if its cluster name matches,
+   * because that node may belong to a cluster that used this address earlier.
    */
   private boolean isRelevant(String name, HelloReply helloReply) {
     return profile.initialMembers().containsKey(name)

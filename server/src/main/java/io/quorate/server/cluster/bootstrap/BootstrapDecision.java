@@ -69,7 +69,7 @@ public sealed interface BootstrapDecision {
       Identity other = reply.getValue().getSelf();
       String configured = profile.initialMembers().get(reply.getKey());
       if (configured == null) {
-        continue; // an inviter, already known to be in this cluster
+        continue; // this node was invited by that member, so the cluster matches
       }
       boolean nameless = profile.isNameless(reply.getKey());
       String description =
@@ -93,7 +93,7 @@ public sealed interface BootstrapDecision {
                 + "\"; correct the cluster or members setting");
       }
       if (nameless) {
-        continue; // no name or member list to compare
+        continue; // a member configured only by address has no name to check
       }
       if (!other.getName().equals(reply.getKey())) {
         return Optional.of(

@@ -30,8 +30,9 @@ public final class BootstrapState {
   private final Supplier<String> groupIds;
 
   /**
-   * The logical time of the first Hello request from each identity while this node had no group,
-   * keyed by node name and then by node ID.
+   * The logical time at which each node first sent this node a Hello (discovery) request, while
+   * this node had no group. The map is keyed by node name and then by node ID, because a wiped node
+   * keeps its name but gets a new ID.
    */
   @GuardedBy("this")
   private final Map<String, Map<String, Long>> firstHelloTimes = new HashMap<>();
@@ -53,9 +54,10 @@ public final class BootstrapState {
   }
 
   /**
-   * Returns the group to report in a Hello response, or empty if this node has not entered one.
-   * Returning empty also invalidates outstanding responses that involve an earlier identity with
-   * the caller's name.
+   * Returns the Raft group to report in response to a Hello (discovery) request, or empty if this
+   * node has not entered one. In the empty case, responses to this node's own earlier requests
+   * become invalid if they involve a previous node ID with the caller's name, because that node has
+   * since been wiped.
    */
   public synchronized Optional<GroupSpec> onHello(Identity from) {
     if (identity.enteredGroup().isEmpty()) {
@@ -98,8 +100,8 @@ public final class BootstrapState {
   }
 
   /**
-   * Returns the address of the last node that connected on behalf of a different group after this
-   * node had entered its own.
+   * Returns the address of the most recent peer that connected as a member of a different Raft
+   * group, after this node had entered its own group.
    */
   Optional<String> foreignPeer() {
     return Optional.ofNullable(foreignPeer);
@@ -138,8 +140,8 @@ public final class BootstrapState {
   }
 
   private BootstrapDecision enter(GroupSpec group) {
-    identity.recordInitialMembers(
-        profile.memberListWithoutOwnAddress()); // safe first: holds even if enter fails
+    // Record the member list first, because it is correct even if entering the group fails.
+    identity.recordInitialMembers(profile.memberListWithoutOwnAddress());
     identity.enter(group);
     return new BootstrapDecision.Enter(group);
   }

@@ -21,8 +21,9 @@ public final class DuplicateIdentityCheck {
   private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The timeout for probing this node's former addresses. It can be longer than the member timeout,
-   * because it only delays a node whose address has changed.
+   * The timeout for probing the addresses that this node used before. It may be longer than the
+   * timeout for probing other members, because it delays startup only if this node's address has
+   * changed.
    */
   private static final Duration FORMER_ADDRESS_TIMEOUT = Duration.ofSeconds(5);
 
@@ -66,8 +67,8 @@ public final class DuplicateIdentityCheck {
         addresses
             .distinct()
             .filter(address -> !address.isEmpty() && !address.equals(profile.grpc()))
-            // The request is anonymous; otherwise the member would record this address for the
-            // identity.
+            // Omit this node's identity from the request. Otherwise the receiver would record this
+            // node's address before a duplicate has been ruled out.
             .map(address -> client.hello(address, HelloRequest.getDefaultInstance(), timeout))
             .map(reply -> reply.handle((response, _) -> Optional.ofNullable(response)))
             .toList();

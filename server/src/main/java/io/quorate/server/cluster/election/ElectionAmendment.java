@@ -43,8 +43,8 @@ final class ElectionAmendment {
   }
 
   /**
-   * Returns a copy of the record with {@code from} as the previous leader. This corrects a record
-   * whose author did not know about that leader.
+   * Returns a copy of the election record with {@code from} as the previous leader. This is needed
+   * if the node that wrote the record never learned that {@code from} had been the leader.
    */
   static RecordElection withPreviousLeader(RecordElection election, String from) {
     return new RecordElection(
@@ -63,10 +63,10 @@ final class ElectionAmendment {
   }
 
   /**
-   * Returns the record amended with the former leader's report. The former leader's diagnosis takes
-   * precedence over the other voters' observations, unless the leader change was requested. A
-   * report also disproves {@code process_gone}, because only the process that was the leader can
-   * send it.
+   * Returns the election record updated with the former leader's explanation of why it lost
+   * leadership. That explanation takes precedence over the other voters' observations, unless the
+   * leader change was requested. It also disproves the cause {@code process_gone}, because a
+   * process that had exited could not have sent it.
    */
   static RecordElection of(RecordElection election, FormerLeader leader) {
     ElectionDetails details = election.details();
@@ -74,9 +74,9 @@ final class ElectionAmendment {
     boolean disproves = !explains && details.kind().equals("process_gone");
     String diagnosis =
         explains
-            ? leader.getCause() + ", according to its own measurements"
+            ? leader.getCause() + ", as it reported itself"
             : "kept running, but connections to its gRPC port were refused, so the other voters"
-                  + " assumed that it had exited";
+                + " assumed that it had exited";
     return new RecordElection(
         election.wallMs(),
         election.term(),

@@ -53,10 +53,16 @@ public final class ElectionRecorder {
 
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The number of recent elections that a former leader's report can still amend. */
+  /**
+   * The number of recent election records that can still be updated when a former leader reports
+   * why it lost leadership.
+   */
   private static final int MAX_AMENDABLE = 64;
 
-  /** How long a listing waits for the record of the current term. */
+  /**
+   * How long a request for the election history waits for the current term's election to be
+   * recorded.
+   */
   private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(1);
 
   private static final int MAX_LISTED = 1000;
@@ -120,7 +126,8 @@ public final class ElectionRecorder {
   private void record(long term, long wallMs) {
     Deadline deadline = Deadline.after(COMMIT_TIMEOUT);
     LeaderTerm knownLeader = signals.leaderBefore(term);
-    // Query the voters immediately, because the previous leader's failure may be brief.
+    // Ask the voters about the previous leader immediately, because its failure may be brief and
+    // no longer observable later.
     CompletableFuture<FailureReport> pendingReport =
         CompletableFuture.supplyAsync(() -> failureReports.collect(knownLeader, term), threads);
     if (!knownLeader.leader().isEmpty() && !knownLeader.leader().equals(replicator.self())) {
@@ -165,8 +172,8 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Corrects the previous leader in the record that follows each missed election. If that record
-   * names the leader before the missed one, its author did not know about the missed leader.
+   * Corrects the "previous leader" field of the record that follows each election that was recorded
+   * late. The field is wrong if the node that wrote the record never learned of that election.
    */
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
@@ -186,7 +193,10 @@ public final class ElectionRecorder {
     return List.copyOf(unrecorded.values());
   }
 
-  /** Discards records that have been delivered to the next leader. */
+  /**
+   * Discards this node's uncommitted election records once they have been delivered to the next
+   * leader.
+   */
   void onDelivered(List<RecordElection> elections) {
     elections.forEach(election -> unrecorded.remove(election.term(), election));
   }
@@ -302,9 +312,9 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Amends an election record with a former leader's own diagnosis. The future fails with {@code
-   * UNAVAILABLE} if the election has not been recorded yet, in which case the former leader should
-   * retry.
+   * Updates an election record with the former leader's explanation of why it lost leadership. The
+   * future fails with {@code UNAVAILABLE} if the election has not been recorded yet, in which case
+   * the former leader should retry.
    */
   public CompletableFuture<Void> amend(FormerLeader leader) {
     return CompletableFuture.runAsync(() -> amendNow(leader), threads);
@@ -335,8 +345,8 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Commits a record on behalf of the election's winner. It replaces an existing record only if it
-   * adds timings, which only the winner can measure.
+   * Commits an election record on behalf of the node that won that election. It replaces an
+   * existing record only if it adds the election's timings, which only the winner can measure.
    */
   private void recordForWinner(RecordElection election) {
     boolean known =

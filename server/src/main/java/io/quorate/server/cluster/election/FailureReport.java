@@ -20,9 +20,10 @@ public record FailureReport(Map<String, ProbeResult> probeResults, int votes) {
   }
 
   /**
-   * Returns the most conclusive probe result. A refused connection proves that the process has
-   * exited, and an accepted connection says more than a failed attempt. {@code ALIVE} ranks last,
-   * because that voter may have a network path that the others lack.
+   * Returns the most conclusive result among the voters' probes of the former leader. A refused
+   * connection ranks first, because it proves that the process has exited, and an accepted
+   * connection ranks above a failed attempt. {@code ALIVE} ranks last, because the voter that
+   * reported it may have a network path that the others lack.
    */
   ProbeResult verdict() {
     return Stream.of(

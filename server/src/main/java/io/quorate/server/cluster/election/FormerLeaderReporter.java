@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends this node's diagnosis to the new leader after this node has lost leadership, so that the
- * election record can be amended. The report also carries the election records that this node could
- * not commit. It is retried until the leader accepts it, this node becomes the leader again, or
- * five minutes have passed. Not thread-safe.
+ * Tells the new leader why this node lost leadership (for example, a GC pause), so that the cause
+ * can be added to the election history. The report also carries the election records that this node
+ * could not commit. It is retried until the leader accepts it, this node becomes the leader again,
+ * or five minutes have passed. Not thread-safe.
  */
 public final class FormerLeaderReporter {
   private static final Logger LOG = LoggerFactory.getLogger(FormerLeaderReporter.class);
@@ -66,7 +66,10 @@ public final class FormerLeaderReporter {
     this.nanoTime = nanoTime;
   }
 
-  /** Sends the report if one is due. Called periodically. */
+  /**
+   * Reports to the new leader why this node lost leadership, if such a report is pending. Called
+   * periodically.
+   */
   public void poll() {
     Leadership now = replicator.leadership();
     long ledTerm = signals.lastWonElection().term();

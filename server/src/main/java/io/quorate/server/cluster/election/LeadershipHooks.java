@@ -36,14 +36,15 @@ public final class LeadershipHooks implements AutoCloseable {
     /** This node is not the leader and knows of no leader, for example during startup. */
     Observation UNDECIDED = new NotLeading(false);
 
-    /** Observes a member of a running group. */
+    /** Returns this node's current role in the given running group. */
     static Observation of(Consensus group) {
       CommitPolicy policy = group.commitPolicy();
       boolean hasPrimary = policy.hasPrimary();
       boolean hasWriteQuorum = policy.primaryBlockedReason().isEmpty();
       long epoch = group.epoch();
       Leadership now = group.leadership();
-      // A primary keeps its role when Ratis re-elects it in a new term, as it does after a pause.
+      // A primary remains the primary when Raft re-elects it in a new term, which happens after a
+      // process pause.
       boolean leads =
           hasPrimary ? now.role() != Role.NONE && now.role() != Role.LEARNER : now.ready();
       if (leads && epoch == group.epoch()) {
@@ -60,8 +61,8 @@ public final class LeadershipHooks implements AutoCloseable {
    */
   record Leading(boolean primary, long epoch, long term, boolean canCommit) implements Observation {
     /**
-     * Returns whether this is the same tenure as the earlier observation, so that no other node can
-     * have been the leader in between.
+     * Returns whether this node has been the leader continuously since the earlier observation, so
+     * that no other node can have been the leader in between.
      */
     boolean continues(Leading earlier) {
       return epoch == earlier.epoch && (primary || term == earlier.term);
@@ -78,25 +79,31 @@ public final class LeadershipHooks implements AutoCloseable {
   private final AtomicBoolean repeatRequested = new AtomicBoolean();
   private volatile @Nullable PeriodicTask thread;
 
-  /** The tenure for which on_promotion has been started and on_demotion has not. */
+  /**
+   * The period of leadership for which the on_promotion hook has been started and the on_demotion
+   * hook has not, or null if there is none.
+   */
   @GuardedBy("this")
   private @Nullable Leading promoted;
 
   @GuardedBy("this")
   private @Nullable HookProcess promotion;
 
-  /** Whether the previous process died without running on_demotion. */
+  /**
+   * Whether the previous process of this node died as the leader, without running the on_demotion
+   * hook.
+   */
   @GuardedBy("this")
   private boolean demotionPending;
 
   /**
-   * Creates the hooks; nothing runs before {@link #start}.
+   * Creates the hook runner, which does nothing until {@link #start} is called.
    *
-   * @param onPromotion a shell command, or empty
-   * @param onDemotion a shell command, or empty
-   * @param marker a file that exists while on_demotion is still to run, so that a crash does not
-   *     skip it
-   * @param role must not block
+   * @param onPromotion the shell command to run when this node becomes the leader, or empty
+   * @param onDemotion the shell command to run when it loses leadership, or empty
+   * @param marker a file that exists until on_demotion has run, so that a crash does not skip that
+   *     hook
+   * @param role supplies this node's current role; must not block
    */
   public LeadershipHooks(
       String onPromotion,
@@ -120,8 +127,8 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Requests another run of on_promotion if this node is the leader. This is needed because a
-   * member that returns from an older epoch may have undone the hook's effect.
+   * Requests another run of the on_promotion hook if this node is the leader. This is needed
+   * because a former primary that returns from an older epoch may have undone the hook's effect.
    */
   public void repeatPromotion() {
     repeatRequested.set(true);
@@ -135,7 +142,7 @@ public final class LeadershipHooks implements AutoCloseable {
     if (promoted != null) {
       if (!(now instanceof Leading leading && leading.continues(promoted))) {
         demote();
-        return; // the observation is out of date by now
+        return; // the role may have changed while the hook ran
       }
     } else if (demotionPending && now.equals(Observation.DEMOTED)) {
       demote();
@@ -184,8 +191,8 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Returns the environment variables for a hook. The epoch and term are empty if the tenure ended
-   * in a crash, because they are then unknown.
+   * Returns the environment variables for a hook command. The epoch and term variables are empty if
+   * this node crashed while it was the leader, because their values are then unknown.
    */
   private Map<String, String> environment(@Nullable Leading tenure) {
     return Map.of(

@@ -16,7 +16,10 @@ public final class LeadershipIntents {
   @GuardedBy("this")
   private final TreeMap<Long, LeadershipIntent> byTerm = new TreeMap<>();
 
-  /** Stores an announcement from another member or from this node. */
+  /**
+   * Stores a leader's announcement that it is about to give up leadership. The sender may be
+   * another member or this node.
+   */
   public synchronized void add(LeadershipIntent intent) {
     byTerm.put(intent.getTerm(), intent);
     if (byTerm.size() > MAX_RETAINED) {

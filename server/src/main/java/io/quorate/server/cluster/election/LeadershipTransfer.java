@@ -163,8 +163,8 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Withdraws the announcement if this node is still the leader in the same term, so that a later
-   * leader change is not attributed to the failed transfer.
+   * Withdraws the announcement of a leadership transfer that has failed, if this node is still the
+   * leader in the same term. Otherwise a later leader change would be attributed to that transfer.
    */
   private void withdraw(LeadershipIntent intent) {
     Leadership now = replicator.leadership();

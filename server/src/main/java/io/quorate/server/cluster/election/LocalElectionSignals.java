@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Supplies local observations for the election history: the leader changes that Raft saw, and the
- * stalls that this node measured in itself.
+ * Supplies this node's observations for the election history: the leader changes that its Raft
+ * member saw, and its own process pauses, disk stalls and losses of connectivity.
  *
- * @param before how long before the observed loss of leadership a stall may have ended and still
- *     count as its cause
+ * @param before the maximum time between the end of a stall and the loss of leadership for the
+ *     stall to count as the cause
  */
 public record LocalElectionSignals(RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
     implements ElectionSignals {

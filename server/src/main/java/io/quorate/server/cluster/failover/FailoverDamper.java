@@ -5,9 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Rate-limits fast failover to bound the effect of false alarms. It allows one election per leader
- * and term, and one per {@link #MIN_INTERVAL} against the same incarnation of a leader's process.
- * Not thread-safe.
+ * Rate-limits fast failover (starting an election before the election timeout), to bound the effect
+ * of false alarms. It allows one election per leader and term, and at most one per {@link
+ * #MIN_INTERVAL} to replace the same leader process. Not thread-safe.
  */
 final class FailoverDamper {
   static final Duration MIN_INTERVAL = Duration.ofSeconds(3);

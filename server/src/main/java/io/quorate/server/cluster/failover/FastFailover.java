@@ -57,7 +57,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private final PeerConnectionManager connections;
   private final ScheduledThreadPoolExecutor events = NodeThreads.scheduler("quorate-failover");
 
-  // Platform threads, because the virtual thread carriers are busy with a failed leader's requests.
+  // Probes use platform threads, because during a failover the carriers of virtual threads are
+  // busy with requests that were meant for the failed leader.
   private final ExecutorService probes =
       new ThreadPoolExecutor(
           0,
@@ -146,8 +147,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   public void onPeerUp(String peer, boolean renewed) {
     electionControl.onPeerReachable(peer);
     Long term = disconnectTerms.remove(peer);
-    // Ignore a restart if the term has changed: voters that can reach the new process on its Raft
-    // port may already have elected it.
+    // A peer's restart counts as a leader failure only if the term has not changed since the
+    // connection broke. Otherwise the voters may already have elected the restarted process.
     if (renewed && (term == null || term == replicator.leadership().term())) {
       onProcessExit(peer);
     }
@@ -250,7 +251,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                   report.getResigned()));
           if (!suspicions.contains(
               replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
-            probeAsync(report.getLeader()); // our connection may still appear open
+            probeAsync(report.getLeader()); // this node may not have noticed the failure
           }
           evaluate(report.getLeader(), report.getTerm());
         });

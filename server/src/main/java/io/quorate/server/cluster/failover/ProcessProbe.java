@@ -40,7 +40,7 @@ final class ProcessProbe {
     try {
       for (InetAddress ip : InetAddress.getAllByName(hostAndPort.getHost())) {
         result = of(new InetSocketAddress(ip, hostAndPort.getPort()));
-        if (result != ProbeResult.GONE) { // it may listen on only one of the addresses
+        if (result != ProbeResult.GONE) { // the peer may listen on only one of its IPs
           return result;
         }
       }

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
  * caller supplies the current time. Not thread-safe.
  */
 final class SuspicionTracker {
-  /** How long a report counts. A voter that has lost the leader repeats its report. */
+  /**
+   * How long a voter's report that it has lost the leader remains valid. The voter repeats the
+   * report while the leader stays lost.
+   */
   static final Duration REPORT_TTL = Duration.ofMillis(500);
 
   private static final Comparator<Suspicion> BEST_CANDIDATE_FIRST =

@@ -76,7 +76,10 @@ public final class AdmissionMonitor implements AutoCloseable {
     }
   }
 
-  /** Runs one check. Blocks for up to one second per unresponsive node. */
+  /**
+   * Checks once whether the cluster still lists this node as a member. Blocks for up to one second
+   * per unresponsive node.
+   */
   void check() {
     if (!isAwaitingFirstEntry() && hasLeaderContact()) {
       logDeduplicator.clear();
@@ -111,10 +114,11 @@ public final class AdmissionMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns whether this node is not a voter and has received no log entries, which suggests that
-   * the leader failed before adding it. Being listed as a learner proves nothing: the startup
-   * configuration always lists this node, whereas one installed by a full sync may not. A commit
-   * index of 0 counts as empty, because Ratis treats the first entry of an empty log as committed.
+   * Returns whether this node is a non-voter that has received no log entries, which suggests that
+   * the leader failed before adding it to the Raft configuration. The local configuration cannot
+   * answer this: at startup it always lists this node as a learner, and after a full sync it may
+   * not. A commit index of 0 counts as no entries, because Ratis treats the first entry of an empty
+   * log as committed.
    */
   private boolean isAwaitingFirstEntry() {
     return !replicator.membership().voters().contains(replicator.self())

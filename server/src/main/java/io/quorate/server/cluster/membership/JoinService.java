@@ -34,7 +34,10 @@ public final class JoinService {
   private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
   private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(4);
 
-  /** How long a replacement is reported as waiting after its last join request. */
+  /**
+   * How long after its last join request a node that wants to replace a member is still reported as
+   * waiting.
+   */
   private static final Duration WAITING_TIMEOUT = Duration.ofSeconds(30);
 
   private final NodeProfile profile;
@@ -45,7 +48,10 @@ public final class JoinService {
   private final Executor threads;
   private final LogDeduplicator logDeduplicator = new LogDeduplicator();
 
-  /** The rejected replacements, keyed by node ID. */
+  /**
+   * The nodes that asked to replace a member with the same name and were told to wait, keyed by
+   * node ID.
+   */
   private final Map<String, WaitingReplacement> waiting = new ConcurrentHashMap<>();
 
   private record WaitingReplacement(String description, Deadline expiry) {}

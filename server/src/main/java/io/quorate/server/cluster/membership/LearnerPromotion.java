@@ -47,8 +47,8 @@ final class LearnerPromotion {
             .findFirst();
     Set<String> replaced = sameNameVoter.map(PeerAddress::id).map(Set::of).orElse(Set.of());
     Target target = Target.without(membership, replaced).plusVoter(peer);
-    // The replaced voter shares this peer's address, so responses that appear to come from it must
-    // not count toward a majority.
+    // If the learner replaces a dead voter, the two share an address. Responses that appear to
+    // come from that voter must therefore not count toward a majority.
     Optional<String> quorumProblem = missingQuorumReason(membership, target, health, replaced);
     if (quorumProblem.isPresent()) {
       return new Verdict.Deferred(quorumProblem.get());

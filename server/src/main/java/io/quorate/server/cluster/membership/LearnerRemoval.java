@@ -51,13 +51,14 @@ final class LearnerRemoval {
         replaced.add(other.id());
       }
     }
-    // Before it was wiped, a member may have helped promote another, which now has the latest
-    // writes.
+    // Before its disk was wiped, a replaced member may have helped to promote another member to
+    // primary. That member would now have the latest writes.
     Set<String> rivals = possibleRivals(replicator, health, replaced);
     if (!rivals.stream().allMatch(id -> membership.peer(id).filter(health::isWiped).isPresent())) {
       throw rejection(membership, rivals);
     }
-    replaced.addAll(rivals); // together: a removed member can no longer be probed
+    // Remove them in one change, because a removed member can no longer be probed.
+    replaced.addAll(rivals);
     return replaced;
   }
 

@@ -33,8 +33,8 @@ final class MemberBackoff {
   }
 
   /**
-   * Records that the change is waiting for a precondition. Nothing was attempted, so the change may
-   * be retried at any time.
+   * Records that the membership change for this peer is waiting for a precondition. Nothing was
+   * attempted, so no backoff delay applies.
    */
   void recordWaiting(String id, String reason) {
     long now = nanoTime.getAsLong();

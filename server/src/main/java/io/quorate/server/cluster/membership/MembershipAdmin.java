@@ -161,7 +161,8 @@ public final class MembershipAdmin {
                   ? Optional.of(Target.without(membership, Set.of(peer.id())).plusLearner(peer))
                   : Optional.empty();
           target.ifPresent(demoted -> check(membership, demoted, force));
-          // Record the role before the change, or the reconciler would promote the peer again.
+          // Record the intended role first. Otherwise the background reconciler would promote the
+          // demoted peer to voter again.
           setIntendedRole(peer.id(), "learner", deadline);
           return target;
         });

@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the leader's node and election records. Thread-safe.
+ * Proposes the leader's node registrations and election records to the log. Thread-safe.
  *
- * <p>A primary that lacks replicas applies nothing until its membership changes, and the caller is
- * the component that makes that change. The caller therefore cannot wait, so the command is
- * reported as successful immediately. This class then owns the command: it retries the command if
- * it was definitely not applied, and logs a warning if it fails permanently.
+ * <p>A primary with too few replicas for its write quorum applies nothing until a replica is added.
+ * The caller is the component that adds replicas, so waiting for the command would deadlock. In
+ * that case the command is reported as successful immediately. This class then retries it in the
+ * background if it was definitely not applied, and logs a warning if it fails permanently.
  */
 public final class MembershipProposals implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipProposals.class);
@@ -37,7 +37,10 @@ public final class MembershipProposals implements Proposals {
   private final LongSupplier term;
   private final Executor retries;
 
-  /** The latest pending attempt for each record. A retry must not overwrite a newer command. */
+  /**
+   * The latest pending proposal for each node registration or election record. It is tracked so
+   * that a retry never overwrites a newer command.
+   */
   @GuardedBy("this")
   private final Map<String, CompletableFuture<AppliedCommand>> pending = new HashMap<>();
 
@@ -106,7 +109,10 @@ public final class MembershipProposals implements Proposals {
     }
   }
 
-  /** Names the record that the command writes; commands with the same key replace each other. */
+  /**
+   * Returns a key for the node registration or election record that the command writes. Commands
+   * with the same key replace each other.
+   */
   private static String recordKey(Command command) {
     return switch (command) {
       case Command.RegisterNode node -> "node " + node.id();

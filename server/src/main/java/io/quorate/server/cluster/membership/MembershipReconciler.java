@@ -155,8 +155,9 @@ public final class MembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * Registers the members as intended voters if the current epoch uses elections. This runs only
-   * once per term, so that it does not undo a later demotion by an operator.
+   * Records in the member registry that the members should be voters, if the current epoch elects
+   * its leader. This runs only once per term, so that it does not undo a later demotion by an
+   * operator.
    */
   private void recordIntendedVoters() {
     long term = replicator.leadership().term();

@@ -96,7 +96,8 @@ public final class PeerHealth {
   public boolean isCaughtUp(String id) {
     return isResponsive(id)
         && (id.equals(replicator.self())
-            // Read the match index first: an election resets it before the other index changes.
+            // Read the match index before the configuration index, because an election resets the
+            // match index first.
             || replicator.matchIndex(id) >= replicator.configurationIndex())
         && lagEntries(id) <= CAUGHT_UP_ENTRIES;
   }

@@ -63,9 +63,9 @@ public final class Registration {
       return register(identity).isDone();
     }
     if (leadership.leader().isEmpty()) {
-      // If this node has moved, its peers cannot reach it, so announce it to every known address.
-      // Do so even if the registry is empty: entries that were not flushed before a crash are
-      // reapplied only once there is a leader.
+      // If this node's address has changed, its peers cannot reach it, so announce the new address
+      // to every known peer. Do so even if the member registry is empty: after a crash,
+      // registrations that were not flushed are reapplied only once there is a leader.
       health.announceSelf(
           Stream.concat(
               identity.getInitialMembersList().stream()

@@ -30,7 +30,7 @@ final class VersionMonitor {
 
   /** Returns the newest log entry version that the node supports. */
   static int supportedVersion(Identity node) {
-    // Nodes that support only version 1 do not report a version.
+    // A node that supports only log entry version 1 leaves this field unset.
     return Math.max(1, node.getEntryVersion());
   }
 
@@ -58,11 +58,12 @@ final class VersionMonitor {
       if (peer.id().equals(replicator.self())) {
         continue;
       }
-      // An unresponsive member may be running an older version and may come back.
+      // Wait for unresponsive members too, because one may come back running an older Quorate
+      // release.
       Optional<HelloReply> response =
           health.isResponsive(peer.id()) ? health.hello(peer.grpc()) : Optional.empty();
       if (response.filter(reply -> reply.getSelf().getNodeId().equals(peer.id())).isEmpty()) {
-        logOnce(peer, peer.name() + " has not reported which version it supports");
+        logOnce(peer, peer.name() + " has not reported which log entry version it supports");
         return;
       }
       int supported = supportedVersion(response.get().getSelf());

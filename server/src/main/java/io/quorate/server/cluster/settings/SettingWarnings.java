@@ -68,7 +68,8 @@ public final class SettingWarnings {
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
     }
     Optional<ReplicationModeStatus> effective = writeQuorum.get();
-    // A new replica of a single voter does not know yet whether that voter is a primary.
+    // A new replica in a group with one voter does not know yet whether that voter is a primary or
+    // a consensus leader.
     if (effective.isPresent()
         || replicator.membership().voters().size() > 1
         || replicator.leadership().isLeader()) {

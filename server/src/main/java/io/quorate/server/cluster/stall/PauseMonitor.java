@@ -75,7 +75,7 @@ public final class PauseMonitor implements AutoCloseable {
     }
   }
 
-  /** Returns the retained pauses, oldest first. */
+  /** Returns the most recent process pauses, oldest first. */
   synchronized List<Pause> pauses() {
     return List.copyOf(pauses);
   }

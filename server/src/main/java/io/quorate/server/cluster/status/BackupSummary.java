@@ -10,7 +10,10 @@ import java.util.List;
 
 /** Combines the reports of the nodes' backup schedules into the cluster's status. */
 final class BackupSummary {
-  /** A backup is overdue at this multiple of the interval, as in the Prometheus alert rule. */
+  /**
+   * A backup is overdue when the latest one is older than this multiple of the backup interval. The
+   * Prometheus alert rule uses the same factor.
+   */
   private static final double OVERDUE = 1.5;
 
   private BackupSummary() {}

@@ -129,7 +129,8 @@ record ClusterView(
     return reported != null
         && !reported.getCannotAppend()
         && (!NOT_ACKNOWLEDGING.contains(NodeState.of(reported))
-            // A node with a nearly full disk keeps acknowledging until no space is left.
+            // A node whose disk is nearly full keeps acknowledging log entries until no space is
+            // left.
             || (NodeState.of(reported) == NodeState.DISK_FULL
                 && NodeRole.of(reported) != NodeRole.NONE));
   }
@@ -446,9 +447,10 @@ record ClusterView(
             .setLagEntries(entries)
             .setLagOperations(operations);
     if (NodeRole.of(reported) == NodeRole.WITNESS) {
-      status.clearLagOperations(); // a witness counts no operations
+      status.clearLagOperations(); // a witness applies no operations
     }
-    if (entries == 0 && leader().isPresent()) { // otherwise keep the member's own estimate
+    // A member that is behind, or that has no leader, keeps its own estimate of its lag.
+    if (entries == 0 && leader().isPresent()) {
       status.setLagMs(0).setLagBytes(0).setCatchUpMs(0);
     }
     if (leader().isPresent() && reported.hasClockOffsetMs() && reference.hasClockOffsetMs()) {

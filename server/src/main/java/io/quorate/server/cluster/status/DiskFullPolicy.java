@@ -17,8 +17,8 @@ import java.util.function.Supplier;
  */
 public final class DiskFullPolicy {
   /**
-   * The number of polls per query of the cluster status, depending on the free space on the local
-   * disk.
+   * The number of polls between queries of the cluster's disk status, for each level of local free
+   * space. The fuller the local disk, the more often the other members are checked.
    */
   private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);

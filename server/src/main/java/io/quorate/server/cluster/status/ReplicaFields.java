@@ -14,7 +14,7 @@ public final class ReplicaFields {
    */
   public static void merge(ReplicaStatus replica, NodeStatus.Builder status) {
     try {
-      status.mergeFrom(replica.toByteString()); // same field numbers; see cluster.proto
+      status.mergeFrom(replica.toByteString()); // both messages use the same field numbers
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(e);
     }

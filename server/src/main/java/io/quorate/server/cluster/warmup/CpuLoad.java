@@ -6,8 +6,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Reports whether the CPU load of the machine or container is high. The result has hysteresis,
- * because reacting to a high load lowers it. The load is sampled at most once every {@value
+ * Reports whether the CPU load of the machine or container is high. The thresholds for entering and
+ * leaving the high state differ, because callers reduce their work under high load, which would
+ * otherwise make the result oscillate. The load is sampled at most once every {@value
  * #INTERVAL_NANOS} ns. Not thread-safe.
  */
 final class CpuLoad {

@@ -37,33 +37,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warms up the failover code path a few seconds after startup, on its own thread. It repeatedly
- * writes to the leader of a temporary in-process group, closes that leader's peer connections, and
- * waits for another member to be elected.
+ * Loads and JIT-compiles the failover code a few seconds after startup, so that the first real
+ * failover is fast. On its own thread, it repeatedly writes to the leader of a temporary in-process
+ * Raft group, closes that leader's peer connections, and waits for another member to be elected.
  */
 public final class FailoverWarmup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailoverWarmup.class);
 
   /**
-   * The minimum delay before the warm-up. It leaves the CPUs to the startup itself, and lets
-   * short-lived nodes skip the warm-up.
+   * The minimum delay between startup and the JIT warm-up. The delay keeps the warm-up from
+   * competing with startup for CPU time, and lets short-lived nodes skip it.
    */
   private static final Duration MIN_DELAY = Duration.ofSeconds(6);
 
   /**
-   * The maximum random delay added to the minimum, because nodes on one machine often start at the
-   * same time.
+   * The maximum random delay that is added to {@link #MIN_DELAY}. It spreads out the warm-ups of
+   * nodes on one machine, which often start at the same time.
    */
   private static final Duration MAX_JITTER = Duration.ofSeconds(10);
 
-  /** The maximum additional delay while the CPUs are busy. */
+  /** The maximum time for which the warm-up is postponed while the CPUs are busy. */
   private static final Duration MAX_BUSY_WAIT = Duration.ofSeconds(10);
 
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final int ELECTIONS = 6;
 
-  /** The number of write bursts sent to each leader. */
+  /**
+   * The number of write bursts that are sent to each leader of the temporary Raft group used for
+   * JIT warm-up.
+   */
   private static final int BURSTS = 12;
 
   private static final int BURST_SIZE = 10;
@@ -79,7 +82,8 @@ public final class FailoverWarmup implements AutoCloseable {
   private final Thread thread;
 
   /**
-   * The peer endpoints of the temporary members, keyed by ID. Accessed only by the warm-up thread.
+   * The members of the temporary in-process Raft group that is used for JIT warm-up, keyed by ID.
+   * Accessed only by the warm-up thread.
    */
   private final Map<String, WarmupNode> nodes = new HashMap<>();
 
@@ -95,12 +99,12 @@ public final class FailoverWarmup implements AutoCloseable {
   }
 
   /**
-   * Starts the warm-up on a new thread.
+   * Starts the JIT warm-up on a new thread.
    *
-   * @param directory the directory for the temporary group, which is deleted afterward
+   * @param directory the directory for the temporary Raft group, which is deleted afterward
    * @param useful whether the node would benefit from a warm-up and has disk capacity for it. It is
-   *     checked before waiting for idle CPUs, because sampling the load would disturb a leader's
-   *     own sampling, and again just before the warm-up begins
+   *     checked just before the warm-up begins, and also before waiting for idle CPUs, because
+   *     sampling the CPU load here would distort the samples that a leader takes
    */
   public static FailoverWarmup start(Path directory, BooleanSupplier useful) {
     long extra = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
@@ -158,7 +162,7 @@ public final class FailoverWarmup implements AutoCloseable {
         write(leader);
         long term = leader.leadership().term();
         awaitConnections(group);
-        disconnect(leader); // looks like a process exit to its peers
+        disconnect(leader); // the other members see this as a crash
         WarmupMember next = awaitLeader(group, term);
         connect(leader);
         leader = next;
@@ -251,7 +255,7 @@ public final class FailoverWarmup implements AutoCloseable {
     stopping.countDown();
   }
 
-  /** Cancels the warm-up and waits briefly for the temporary group to shut down. */
+  /** Cancels the warm-up and waits briefly for its temporary Raft group to shut down. */
   @Override
   public void close() {
     cancel();

@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * The gRPC server, peer connections and failure detector of one member of the warm-up group.
- * Closing it looks like a process exit to the other members.
+ * The gRPC server, peer connections and failure detector of one member of the temporary Raft group
+ * that is used for JIT warm-up. Closing it looks like a process exit to the other members.
  */
 final class WarmupNode implements PeerConnectionListener, AutoCloseable {
   private final Ticker ticker = new Ticker();

@@ -33,7 +33,7 @@ final class WarmupThrottle {
    */
   boolean await(Duration maxWait) throws InterruptedException {
     long begin = System.nanoTime();
-    boolean _ = busy.getAsBoolean(); // discard the sample of the earlier period
+    boolean _ = busy.getAsBoolean(); // start a new measurement interval
     do {
       if (stopping.await(SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
         return false;

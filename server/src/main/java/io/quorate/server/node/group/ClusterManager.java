@@ -180,7 +180,7 @@ final class ClusterManager implements AutoCloseable {
                             .setFailureReport(FailureReportReply.getDefaultInstance())));
   }
 
-  /** Starts the background tasks. Must be called after the Ratis division has started. */
+  /** Starts the background tasks. Must be called after the local Raft member has started. */
   void start() throws IOException {
     core.node.hello().onGroupStarted(replicator, this::onHello);
     reconciler.start();
@@ -223,7 +223,7 @@ final class ClusterManager implements AutoCloseable {
   private void onRemoved(String reason) {
     try {
       core.node.directory().markRemoved(reason);
-    } catch (UncheckedIOException e) { // the leader repeats this at the next start
+    } catch (UncheckedIOException e) { // the leader reports it again after a restart
       LOG.warn("failed to record this node's removal in its data directory", e);
     }
     core.state.retire(reason);

@@ -63,8 +63,8 @@ final class ConsistencyChecks {
   }
 
   /**
-   * Proposes a digest mark, at which every member records its state digest. The future completes
-   * with the index of the entry.
+   * Proposes a log entry that makes every member record a digest of its data when it applies the
+   * entry. The future completes with the entry's index.
    */
   private CompletableFuture<Long> proposeDigestMark() {
     return core.proposer

@@ -48,8 +48,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * node.json is written before the migration starts. A promotion that finds neither the entries
- * this node discards nor those of the new epoch must still learn that the new epoch exists.
+ * The new epoch is recorded in node.json before the migration starts. During the migration, this
+ * node may have discarded its old entries without having any from the new epoch, and a concurrent
+ * promotion must still learn that the new epoch exists.
  */
 /**
  * Migrates a node's log and state from an earlier epoch to the next one. Runs while the group is
@@ -97,8 +98,8 @@ public final class EpochMigration {
   private static TermIndex startEpoch(GroupDirectory groupDirectory, GroupSpec former)
       throws IOException {
     TermIndex logged = LoggedEntries.end(groupDirectory.log());
-    // Only a state installed from a checkpoint can be ahead of its log. Opening the state takes
-    // time during which writes are unavailable, so skip it otherwise.
+    // The state machine can be ahead of the log only if it was installed from a checkpoint. In all
+    // other cases, avoid opening it here, because that would prolong the write outage.
     TermIndex applied =
         Files.exists(groupDirectory.installedCheckpoint())
             ? applied(groupDirectory)
@@ -112,9 +113,9 @@ public final class EpochMigration {
   }
 
   /**
-   * Returns whether the log of epoch {@code former} continues from the state. If not, the state is
-   * a backup from a different history: the node was stopped after installing the backup but before
-   * deleting the log.
+   * Returns whether the state machine's applied position belongs to the history of epoch {@code
+   * former}. If not, the data is a backup from a different history: the node stopped after
+   * installing the backup but before deleting the old log.
    */
   private static boolean isInHistory(GroupSpec former, TermIndex applied) {
     return former.lineage() == null || former.lineage().containsEntry(applied);
@@ -134,8 +135,8 @@ public final class EpochMigration {
       throws IOException {
     TermIndex split = history.forkPoint(former).orElseThrow();
     TermIndex applied = applied(groupDirectory);
-    // False if the new state is already installed, but the node was stopped before it deleted the
-    // old log.
+    // Check whether the local data is still that of the former epoch. It is not if the node
+    // stopped after installing the new data but before deleting the old log.
     boolean isOldState =
         TermHistory.epochOf(applied.term()) <= former.epoch() || !history.containsEntry(applied);
     boolean inHistory = isInHistory(former, applied);
@@ -359,8 +360,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Collects the members from both the group specification, which may be long out of date, and the
-   * on-disk state, which may be a few seconds old.
+   * Collects the group's members from two sources: the group specification, which may be long out
+   * of date, and the state machine's data on disk, which may be a few seconds old.
    *
    * @return the IDs of the witnesses
    */

@@ -95,7 +95,10 @@ public final class Group implements AutoCloseable {
     startLeaderTasks();
   }
 
-  /** Starts the tasks through which the leader acts on its own. They run on every member. */
+  /**
+   * Starts the background tasks that only act on the leader, such as proposing key expiry. They are
+   * started on every member, since any member may become the leader.
+   */
   private void startLeaderTasks() {
     Resources resources = core.resources;
     RatisGroup replicator = core.replicator;
@@ -167,7 +170,7 @@ public final class Group implements AutoCloseable {
         .join();
   }
 
-  /** Returns whether the consistency check has found the leader's data to be wrong. */
+  /** Returns whether the consistency check has found that the leader's data is incorrect. */
   public boolean isLeaderWrong() {
     return checks.checker.isLeaderWrong();
   }
@@ -218,7 +221,10 @@ public final class Group implements AutoCloseable {
         && core.replicator.membership().peers().size() > 1;
   }
 
-  /** Returns this node's current role, as far as it matters to the operator's hooks. */
+  /**
+   * Returns this node's current role, which determines when the configured {@code on_promotion} and
+   * {@code on_demotion} commands run.
+   */
   public LeadershipHooks.Observation observeRole() {
     return core.state.haltReason() != null
         ? LeadershipHooks.Observation.DEMOTED

@@ -60,7 +60,10 @@ final class GroupCore {
   final NodeConfig config;
   final GroupDirectory directory;
 
-  /** Everything that the parts have opened or started. It is closed in reverse order. */
+  /**
+   * The resources that the group's components have opened or started. They are closed in reverse
+   * order.
+   */
   final Resources resources;
 
   /** Whether this node is a witness, which stores the log but no data. */
@@ -82,7 +85,10 @@ final class GroupCore {
   final EntryVersions versions;
   final Proposer proposer;
 
-  /** The functions that add each part's fields to this node's status, applied in order. */
+  /**
+   * The callbacks through which the group's components add their fields to this node's status. They
+   * run in order.
+   */
   final List<Consumer<NodeStatus.Builder>> statusFields = new ArrayList<>();
 
   private volatile Runnable emptyStateListener = () -> {};
@@ -155,8 +161,8 @@ final class GroupCore {
                 config.election().fastFailover(),
                 witness ? ElectionPriority.WITNESS : config.election().priority(),
                 LoggerFactory.getLogger(FastFailover.class)));
-    // Every node that takes part in a promotion supports the entry version that was introduced
-    // with promotions.
+    // After a promotion, the log entry format that was introduced with promotions is safe to use,
+    // because every node that can take part in a promotion supports it.
     this.versions =
         new EntryVersions(
             () ->
@@ -208,7 +214,7 @@ final class GroupCore {
     return engine;
   }
 
-  /** Sets the listener that runs whenever the state is opened and turns out to be empty. */
+  /** Sets the listener that runs whenever the state machine is opened and contains no data. */
   void onEmptyState(Runnable listener) {
     emptyStateListener = listener;
   }

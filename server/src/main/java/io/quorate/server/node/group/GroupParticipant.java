@@ -120,8 +120,8 @@ public final class GroupParticipant implements PromotionParticipant {
   }
 
   /**
-   * Adds the replication mode to the in-sync sets of an elected leader. With leader election the
-   * log does not record the mode, but the next epoch needs it.
+   * Returns a copy of this node's promotion state with the replication mode added to its in-sync
+   * sets. When leaders are elected, the log does not record the mode, but the next epoch needs it.
    */
   private ParticipantState withMode(ParticipantState local) {
     EffectiveMode mode = EffectiveMode.elected(config.replication(), local.group());
@@ -185,7 +185,10 @@ public final class GroupParticipant implements PromotionParticipant {
     }
   }
 
-  /** Also returns true if this node has applied an entry of the epoch and can wait for a leader. */
+  /**
+   * Returns whether a leader is known or this node can wait for one, as it can once it has applied
+   * an entry of the current epoch. Also returns true while the group is closed.
+   */
   @Override
   public boolean hasLeader() {
     GroupCore core = openCore().orElse(null);
@@ -193,7 +196,8 @@ public final class GroupParticipant implements PromotionParticipant {
       return true;
     }
     RatisGroup replicator = core.replicator;
-    // A voter with a damaged log cannot campaign, so it tries a promotion without loss instead.
+    // A voter with a damaged log cannot start an election, so instead of waiting for a leader it
+    // attempts a lossless promotion.
     boolean blocked =
         replicator.logDamage().isPresent()
             && replicator.membership().voters().contains(replicator.self());

@@ -99,7 +99,9 @@ final class GroupStorage {
     } catch (ExecutionException e) {
       throw new IOException(String.valueOf(e.getCause()), e);
     }
-    if (core.isLeader()) { // the copy lacks writes acknowledged since
+    // A leader must keep its data, because the copy lacks the writes acknowledged since it was
+    // made.
+    if (core.isLeader()) {
       CheckpointInstaller.delete(fetched);
       throw new IOException("this node has become the leader and keeps its data");
     }

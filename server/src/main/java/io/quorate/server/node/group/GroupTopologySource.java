@@ -47,9 +47,10 @@ final class GroupTopologySource implements TopologySource {
             .setEpoch(replicator.epoch())
             .setTerm(leadership.term())
             .setSelf(replicator.self());
-    // A newly elected leader queues requests, so it is advertised. A partitioned leader rejects
-    // them, so it is not. An unconfirmed primary is advertised so that clients receive its
-    // explanation.
+    // Decide whether to advertise this node to clients as the leader. A newly elected leader
+    // queues requests, so it is advertised. A partitioned leader rejects them, so it is not. A
+    // restarted primary that awaits confirmation from its replicas is advertised, so that clients
+    // receive an error that explains the wait.
     if (!leadership.isLeader()
         || leadership.ready()
         || replicator.isBecomingLeader()

@@ -10,7 +10,8 @@ import io.quorate.status.NodeState;
 import java.util.Optional;
 
 /**
- * Completes this node's status with the fields of all parts of the group and any current problem.
+ * Adds the fields that each of the group's components reports, and any current problem, to this
+ * node's status.
  */
 record MemberDetails(GroupCore core, ConsistencyChecker checker) {
   /**

@@ -68,7 +68,8 @@ final class RequestPipeline {
                     core.config.reads().maxCursors(), core.config.reads().cursorTimeout()),
                 onCorruption,
                 Futures.VIRTUAL_THREADS));
-    core.onEmptyState(reader::blockReads); // until a full sync or the log fills it
+    // A node without data must not serve reads until a full sync or log replication populates it.
+    core.onEmptyState(reader::blockReads);
 
     core.dispatcher.onForwardedWrites(writes);
     core.dispatcher.onRequest(
@@ -124,8 +125,8 @@ final class RequestPipeline {
   }
 
   /**
-   * Returns why the leader rejects writes, ignoring the sync quorum of automatic failover. An
-   * elected leader that lacks that quorum needs no recovery.
+   * Returns why the leader rejects writes, or empty if it accepts them. With automatic failover, an
+   * unmet sync quorum is not reported, because it does not mean that the leader needs recovery.
    */
   Optional<WriteRejection> leaderWriteRejection() {
     return rejection(core.replicator.commitPolicy().primaryBlockedReason());
@@ -141,7 +142,9 @@ final class RequestPipeline {
                     .map(reason -> new WriteRejection(ErrorCode.DISK_FULL, reason, true)));
   }
 
-  /** Returns whether the leader can apply no entries until more replicas are available. */
+  /**
+   * Returns whether the leader is unable to apply entries because too few replicas are available.
+   */
   boolean lacksReplicas() {
     CommitPolicy policy = core.replicator.commitPolicy();
     return policy.primaryBlockedReason().isPresent()

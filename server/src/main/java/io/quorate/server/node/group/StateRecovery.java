@@ -143,7 +143,8 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
           }
         };
     try {
-      // Opening a missing state would create it, and a new node could no longer become a witness.
+      // Open the state machine's directory only if it exists. Opening would otherwise create it,
+      // which would prevent a new node from becoming a witness.
       if (repair(groupDirectory, group, applied).isEmpty()
           && Files.exists(groupDirectory.state())) {
         checkEmptyLog(groupDirectory, group, applied.get());
@@ -153,7 +154,11 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
     }
   }
 
-  /** Marks an empty log as lost, unless the state is empty too or is an installed checkpoint. */
+  /**
+   * Records that the Raft log was lost if it is empty although the state machine has applied
+   * entries. An empty log is valid if the state machine is also empty or was just installed from a
+   * checkpoint.
+   */
   private static void checkEmptyLog(GroupDirectory groupDirectory, GroupSpec group, long applied)
       throws IOException {
     if (applied > 0 && applied != installedIndex(groupDirectory)) {
@@ -171,7 +176,8 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
           .repairSegments(
               () -> {
                 long index = applied.get();
-                // The repair may leave a log that ends before the state.
+                // The repair may leave a log that ends before the last applied entry, so treat the
+                // state machine's data like an installed checkpoint.
                 groupDirectory.markInstalled(index);
                 return index;
               });
@@ -203,8 +209,9 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
 
   private static StoreOptions options(NodeConfig config) {
     StoreOptions defaults = StoreOptions.DEFAULT;
-    // The setting is the total for all column families, whichever of them are busy. They are all
-    // flushed together, so a small memtable that filled up would flush the others half empty.
+    // The memtable setting is the total for all column families, and any one of them may use all
+    // of it. They are flushed together, so a smaller limit per family would flush the other
+    // memtables half empty.
     long memtable = config.state().memtable();
     return new StoreOptions(
         memtable,
@@ -260,7 +267,7 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while syncing", e);
+      throw new IOException("interrupted during a full sync", e);
     }
     installStaged();
     initialEngine = Engine.open(groupDirectory.state(), options);
@@ -274,7 +281,7 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
       return true;
     } catch (ExecutionException e) {
       if (fetcher.isClosed()) {
-        throw new IOException("stopped while syncing", e);
+        throw new IOException("stopped during a full sync", e);
       }
       LOG.warn("the full sync failed and will be retried: {}", String.valueOf(e.getCause()));
       return false;
@@ -348,7 +355,10 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
     new StateDirectory(groupDirectory.state()).markUnusable(reason);
   }
 
-  /** Makes a halt survive restarts, until the state is replaced. */
+  /**
+   * Records on disk that this node has halted, so that it stays halted after a restart until its
+   * data is replaced.
+   */
   void recordHalt(String reason) {
     try {
       markUnusable(reason);

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendMonitor implements ServerInterceptor {
   /**
-   * How long a log mismatch is tolerated once this follower's log has matched the leader's. Brief
-   * mismatches follow most elections.
+   * How long this follower's log may disagree with the leader's before the mismatch is reported,
+   * provided that the logs have matched before. Brief mismatches are normal after an election.
    */
   static final Duration MISMATCH_GRACE = Duration.ofSeconds(1);
 

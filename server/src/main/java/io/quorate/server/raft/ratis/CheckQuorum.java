@@ -89,8 +89,8 @@ final class CheckQuorum {
     if (isolatedTerm >= 0 || !leadership.isLeader() || leadership.term() != lastQuorumLoss.term()) {
       inContactSinceNanos = nowNanos;
     } else if (nowNanos - inContactSinceNanos >= timeout.toNanos()) {
-      // Clear the record only after a full timeout in contact. A single reply is not enough,
-      // because it may be the reply that reports a new leader.
+      // Forget the loss of quorum only after a full timeout in contact with the majority. A single
+      // reply is not enough, because it may only announce that there is a new leader.
       lastQuorumLoss = new QuorumLoss(-1, 0);
     }
   }

@@ -19,8 +19,9 @@ final class CommitNotifier {
   static final long MAX_DELAY_MS = 10;
 
   /**
-   * The initial number of short delays that follow a long delay in which no entry arrived. The
-   * number doubles each time, up to {@link #MAX_SHORT_DELAYS}.
+   * The initial number of commit notifications that use the short delay after a long delay has
+   * passed without a new entry to carry the commit index. The number doubles each time that
+   * happens, up to {@link #MAX_SHORT_DELAYS}.
    */
   static final int MIN_SHORT_DELAYS = 16;
 
@@ -39,7 +40,8 @@ final class CommitNotifier {
   private int nextShortDelays = MIN_SHORT_DELAYS;
 
   /**
-   * The number of short delays left before the next long one. 0 means that long delays are in use.
+   * How many more commit notifications wait only briefly for a new entry to carry them, before the
+   * long delay is tried again. 0 means that the long delay is in use.
    */
   private int shortDelaysLeft = MIN_SHORT_DELAYS;
 
@@ -52,7 +54,8 @@ final class CommitNotifier {
   }
 
   /**
-   * Records that there is a commit which no in-flight request reports to the follower. Thread-safe.
+   * Records that the commit index has advanced and that no in-flight request carries it to the
+   * follower. Thread-safe.
    */
   void onCommit(long nowNanos) {
     if (observedNanos == 0) {
@@ -70,7 +73,8 @@ final class CommitNotifier {
         pendingIndex > notifiedIndex
             && commitIndex >= pendingIndex
             && nowNanos - pendingSinceNanos >= 1_000_000 * MIN_DELAY_MS;
-    if (hasEntries && outlastedShortDelay) { // a short delay would have missed this append
+    // The long delay paid off: a short one would have sent an empty append before these entries.
+    if (hasEntries && outlastedShortDelay) {
       nextShortDelays = MIN_SHORT_DELAYS;
       shortDelaysLeft = 0;
     }

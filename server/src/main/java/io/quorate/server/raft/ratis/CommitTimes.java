@@ -82,7 +82,8 @@ final class CommitTimes {
     if (low == 0) {
       return Optional.empty();
     }
-    // The entry was committed either after the latest sample or at the time of the sample found.
+    // Use the time of the first sample that shows the entry as committed. If there is none, the
+    // entry was committed after the latest sample, so its age is zero.
     return Optional.of(
         Duration.ofNanos(low == samples.size() ? 0 : now - samples.get(low).nanos()));
   }

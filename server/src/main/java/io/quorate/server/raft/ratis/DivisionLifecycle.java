@@ -9,10 +9,7 @@ import org.jspecify.annotations.Nullable;
  * (this node's member of a Raft group). Called on the supervisor's thread.
  */
 interface DivisionLifecycle {
-  /**
-   * Returns a description of the division's failure, or empty if the division is healthy or
-   * stopped.
-   */
+  /** Returns why the local Raft member has failed, or empty if it is healthy or stopped. */
   Optional<String> failureReason();
 
   /**
@@ -24,8 +21,8 @@ interface DivisionLifecycle {
   void repairVoteFile() throws IOException;
 
   /**
-   * Returns whether the division is still waiting to be included in the Raft configuration before
-   * it takes a role.
+   * Returns whether the local Raft member has no role yet because it is waiting to be added to the
+   * Raft configuration.
    */
   boolean isStarting();
 
@@ -41,17 +38,16 @@ interface DivisionLifecycle {
   boolean isStopped();
 
   /**
-   * Stops the division and keeps the group's directory. Pending proposals fail with outcome
-   * UNKNOWN.
+   * Stops the local Raft member and keeps its files. Pending proposals fail with outcome UNKNOWN.
    */
   void stop() throws IOException;
 
   /**
-   * Deletes the log segments that contain no entry above the given index. The division must be
-   * stopped, and the state machine must have persisted the effects of those entries.
+   * Deletes the log segments that contain no entry above the given index. The local Raft member
+   * must be stopped, and the state machine must have persisted the effects of those entries.
    */
   void deleteLogSegments(long upTo) throws IOException;
 
-  /** Starts the division from the group's directory. A failed start leaks no resources. */
+  /** Starts the local Raft member from its files on disk. A failed start leaks no resources. */
   void start() throws IOException;
 }

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects and recovers a division that Ratis has closed or left in the wrong role. Ratis itself
- * neither reports nor repairs these conditions. The supervisor runs on its own thread and handles
- * these cases:
+ * Detects and recovers a Ratis division (the local Raft member) that Ratis has closed or left in
+ * the wrong role. Ratis itself neither reports nor repairs these conditions. The supervisor runs on
+ * its own thread and handles these cases:
  *
  * <ul>
  *   <li>The disk is full: the division is stopped immediately so that another node can become the
@@ -66,16 +66,16 @@ public final class DivisionSupervisor implements AutoCloseable {
   private final RetryBackoff voteBackoff = new RetryBackoff();
 
   /**
-   * The index up to which log segments may be deleted if releasing the ballast did not free enough
-   * space. -1 means that the log is kept.
+   * The index up to which log segments may be deleted if the disk is still full after the ballast
+   * file (reserved space) has been deleted. -1 means that no segment may be deleted.
    */
   private long deletableLogIndex = -1;
 
   private volatile @Nullable String stopReason;
 
   /**
-   * The time since which the supervisor has been trying to start the division on a healthy disk, or
-   * null if the division is running.
+   * The time at which the supervisor began trying to restart the local Raft member on a healthy
+   * disk, or null if the member is running.
    */
   private volatile @Nullable Long recoveringSince;
 
@@ -119,15 +119,15 @@ public final class DivisionSupervisor implements AutoCloseable {
     this.nanoTime = nanoTime;
   }
 
-  /** Returns the reason the division is stopped, or empty if it is running. */
+  /** Returns why the local Raft member is stopped, or empty if it is running. */
   public Optional<String> stopReason() {
     return Optional.ofNullable(stopReason);
   }
 
   /**
-   * Returns the reason the process should be restarted, or empty if there is none. A restart is
-   * needed when the division has been down for a minute although the disk accepts writes and has
-   * free space. Thread-safe, and does not block while a division restart hangs.
+   * Returns why the process should be restarted, or empty if there is no need. A restart is needed
+   * when the local Raft member has been down for a minute although the disk accepts writes and has
+   * free space. Thread-safe, and does not block even if an attempt to restart the member hangs.
    */
   public Optional<String> unrecoverableReason() {
     Long since = recoveringSince;
@@ -139,7 +139,7 @@ public final class DivisionSupervisor implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Checks the division once and takes any recovery action that is needed. */
+  /** Checks the local Raft member once and takes any recovery action that is needed. */
   void poll() throws IOException {
     if (!diskAcceptsWrites.getAsBoolean()) {
       if (recoveringSince != null) {
@@ -159,8 +159,8 @@ public final class DivisionSupervisor implements AutoCloseable {
     }
     if (division.isStopped()) {
       if (deletableLogIndex >= 0) {
-        // A stopped division cannot apply deletes, so it has to free space by dropping log
-        // segments.
+        // While the local Raft member is stopped, it cannot apply deletes, so the only way to free
+        // disk space is to delete log segments.
         division.deleteLogSegments(deletableLogIndex);
         deletableLogIndex = -1;
       }
@@ -218,7 +218,10 @@ public final class DivisionSupervisor implements AutoCloseable {
       LOG.warn("this node is no longer a member of the group");
       stop("removed");
     } else {
-      LOG.warn("restarting the division: {}{}", problem, cause == null ? "" : " after " + cause);
+      LOG.warn(
+          "restarting the local Raft member: {}{}",
+          problem,
+          cause == null ? "" : " after " + cause);
       restartBackoff.onFailure(nanoTime.getAsLong());
       recoveringSince = nanoTime.getAsLong();
       stop(problem);
@@ -266,7 +269,7 @@ public final class DivisionSupervisor implements AutoCloseable {
       staleSince = OptionalLong.of(now);
     } else if (now - staleSince.getAsLong() > STALE_ROLE_NANOS) {
       LOG.info(
-          "restarting the division: its role {} does not match the configuration",
+          "restarting the local Raft member: its role {} does not match the configuration",
           replicator.leadership().role());
       staleSince = OptionalLong.empty();
       stop("role change");
@@ -275,8 +278,8 @@ public final class DivisionSupervisor implements AutoCloseable {
   }
 
   /**
-   * Returns whether the division's role disagrees with the configuration. Ratis does not update the
-   * in-memory role when a voter becomes a learner or vice versa.
+   * Returns whether the local Raft member's role disagrees with the Raft configuration. Ratis does
+   * not update the in-memory role when a voter becomes a learner or vice versa.
    */
   private boolean roleIsStale() {
     Membership membership = replicator.membership();
@@ -286,8 +289,8 @@ public final class DivisionSupervisor implements AutoCloseable {
     boolean voter = membership.voters().contains(replicator.self());
     boolean learner = membership.learners().contains(replicator.self());
     return switch (replicator.leadership().role()) {
-      // The division started from a configuration without this node, and the configuration that
-      // includes it arrived through a full sync.
+      // The local Raft member started with a configuration that did not include this node, and has
+      // since received one that does through a full sync.
       case NONE -> (voter || learner) && division.isStarting();
       case LEARNER -> voter;
       case LEADER, FOLLOWER, CANDIDATE -> learner;
@@ -305,7 +308,7 @@ public final class DivisionSupervisor implements AutoCloseable {
     }
     try {
       division.start();
-      LOG.info("restarted the division (stop reason: {})", stopReason);
+      LOG.info("restarted the local Raft member (stop reason: {})", stopReason);
       stopReason = null;
       recoveringSince = null;
     } catch (IOException e) {
@@ -314,7 +317,7 @@ public final class DivisionSupervisor implements AutoCloseable {
       }
       String reason = RaftFailures.firstLine(rootCause(e));
       stopReason = "the division cannot be started: " + reason;
-      LOG.warn("the division cannot be started, will retry: {}", reason);
+      LOG.warn("the local Raft member cannot be started, will retry: {}", reason);
       restartBackoff.onFailure(nanoTime.getAsLong());
     }
   }

@@ -12,12 +12,14 @@ import org.slf4j.LoggerFactory;
  * its log or is a witness waits twice as long, so that other nodes start an election first.
  */
 final class ElectionBackoff {
-  /** How long one leader must stay in place before the multiplier is halved. */
+  /**
+   * How long the same leader must stay in place before the election timeout multiplier is halved.
+   */
   static final Duration STABLE_PERIOD = Duration.ofSeconds(15);
 
   /**
-   * The number of entries that a new leader commits on its own behalf. They do not count as
-   * progress.
+   * The number of log entries that a new leader commits even without client writes. They do not
+   * count as progress when deciding whether to extend the election timeouts.
    */
   private static final long OWN_ENTRIES = 1;
 

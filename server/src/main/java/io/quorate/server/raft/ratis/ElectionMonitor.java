@@ -72,8 +72,8 @@ public final class ElectionMonitor {
 
   private void scaleTimeouts(RaftServer.Division current, int multiplier) {
     ElectionTimeouts.setMultiplier(current, multiplier);
-    // Until a leader is known, Ratis uses separate first-election timeouts, which every start of
-    // the division resets.
+    // Until a leader is known, Ratis uses separate timeouts for the first election. They are reset
+    // whenever the local Raft member restarts, so the multiplier must then be applied again.
     if (multiplier != appliedMultiplier || !current.equals(scaledDivision)) {
       appliedMultiplier = multiplier;
       scaledDivision = current;

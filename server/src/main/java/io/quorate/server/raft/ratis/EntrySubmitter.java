@@ -64,8 +64,8 @@ final class EntrySubmitter {
     if (current == null
         || fence.isRaised()
         || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
-      // The state changed after the check above, and pending entries may have been failed before
-      // this one was added.
+      // This node's state changed after the leadership check above. The pending entries may have
+      // been failed just before this one was added, so fail it explicitly.
       result.completeExceptionally(
           RequestException.unavailable(readiness.notReadyReason(now.term())));
     }

@@ -33,7 +33,9 @@ final class EpochGate implements ServerInterceptor {
     this.epoch = epoch;
   }
 
-  /** Stops this node from appending its own entries until the gate is opened again. */
+  /**
+   * Prevents this node from appending the entries that it proposes, until {@link #open} is called.
+   */
   void blockLocalAppends() {
     lock.writeLock().lock();
     try {
@@ -44,14 +46,14 @@ final class EpochGate implements ServerInterceptor {
   }
 
   /**
-   * Closes the gate. On return, all previously admitted entries are in the log, though possibly not
-   * yet on disk.
+   * Stops accepting log entries from any node. On return, all previously accepted entries are in
+   * the log, though possibly not yet on disk.
    */
   void close() {
     change(epoch, true);
   }
 
-  /** Opens the gate to the leader of the given epoch. */
+  /** Starts accepting Raft requests from the leader of the given epoch. */
   void open(GroupSpec next) {
     change(next, false);
   }
@@ -114,9 +116,9 @@ final class EpochGate implements ServerInterceptor {
   }
 
   /**
-   * Returns whether the candidate may become the leader of this epoch. The epoch starts from the
-   * log of its first primary, so the candidate must be that primary or have an entry of the epoch,
-   * which implies that it has that log.
+   * Returns whether the candidate may become the leader of this epoch. An epoch starts from the log
+   * of its first primary, so the candidate must have that log: it must either be that primary or
+   * already have an entry from this epoch.
    */
   private boolean mayLead(RequestVoteRequestProto candidate) {
     GroupSpec current = epoch;
@@ -162,7 +164,10 @@ final class EpochGate implements ServerInterceptor {
     };
   }
 
-  /** A server call that drops all further responses once the gate has rejected it. */
+  /**
+   * A gRPC server call that drops all further responses once it has been rejected because of the
+   * sender's epoch.
+   */
   private static final class RejectableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private volatile boolean finished;
 

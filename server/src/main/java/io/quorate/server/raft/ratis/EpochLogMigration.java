@@ -40,12 +40,12 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Starts the log of an epoch that continues from an earlier state. The first entry is the same on
-   * all members and appears in no earlier log, so a member that has it is more up to date than a
-   * member that has only entries which the epoch rolled back.
+   * Creates the log of an epoch that rolls the cluster back to an earlier state, such as a backup.
+   * Its first entry is identical on all members and appears in no earlier log. A member that has
+   * this entry therefore counts as more up to date than one that has only rolled-back entries.
    *
    * @param logDirectory the log directory, which must contain no entries
-   * @param end the position of the last entry applied to that state
+   * @param end the position of the last entry applied to the earlier state
    */
   public static void startLog(Path logDirectory, GroupSpec next, TermIndex end) throws IOException {
     Path segment = logDirectory.resolve("log_inprogress_" + (end.index() + 1));
@@ -98,8 +98,8 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Returns the group extended by the members that appear only in Ratis' stored configuration.
-   * Their addresses serve as their names.
+   * Returns a copy of the group that also includes the members found only in Ratis' stored
+   * configuration. Their addresses are used as their names.
    */
   public static GroupSpec withMembers(Path logDirectory, GroupSpec group) throws IOException {
     RaftConfigurationProto stored =

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a running group from one epoch to the next during a promotion: seals the current epoch,
- * enters the new one, and appends its first entry on the new primary. The public methods run on the
- * thread that executes the promotion step.
+ * Moves a running group from one epoch to the next during a promotion. It stops accepting entries
+ * in the current epoch (seals it), enters the new epoch, and appends that epoch's first entry on
+ * the new primary. The public methods run on the thread that executes the promotion step.
  */
 public final class EpochTransition {
   private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
@@ -98,8 +98,9 @@ public final class EpochTransition {
   }
 
   /**
-   * Makes a voter give up its role, and returns whether that succeeded. Stepping down takes a
-   * leader a while, which overlaps with the time that the next epoch's first primary needs.
+   * Makes this node give up its Raft role if it is a voter, and returns whether that succeeded. A
+   * leader takes a while to step down, so this is started early, while the next primary is still
+   * preparing.
    */
   private boolean tryResign() {
     try {
@@ -137,8 +138,8 @@ public final class EpochTransition {
     if (history.founding().primary().equals(group.self())) {
       return true;
     }
-    boolean mayTruncate =
-        isLearner() && !history.founding().forced(); // its log tail was never exposed
+    // Clients never saw a learner's unapplied entries, so those entries may be truncated.
+    boolean mayTruncate = isLearner() && !history.founding().forced();
     TermIndex reached = mayTruncate ? state.applied() : group.log().end();
     return watermarkGate.isIdle()
         && state.applied().index() >= (isLearner() ? 0 : reached.index())
@@ -177,8 +178,8 @@ public final class EpochTransition {
     List<RaftPeer> members = RaftPeers.of(next.voters(), next.learners());
     TermIndex end = group.log().end();
     if (isFirstPrimary || !isLearner()) {
-      // Persist the new configuration, so that the division has its new role even if it restarts
-      // before the next entry.
+      // Persist the new configuration, so that the local Raft member keeps its new role even if it
+      // restarts before the next entry arrives.
       Path directory = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
       EpochLogMigration.writeConfiguration(
           directory, next, end, isFirstPrimary || group.log().endsInConfiguration());
@@ -190,7 +191,8 @@ public final class EpochTransition {
       if (!isLearner()) {
         RoleAssignment.becomeLearner(current, members, next.termBefore());
         if (!group.log().end().equals(end)) {
-          throw new IOException("the demoted primary appended an entry after its log was sealed");
+          throw new IOException(
+              "the demoted primary appended an entry after its log was frozen for the promotion");
         }
       }
       enterEpoch(next);
@@ -202,14 +204,16 @@ public final class EpochTransition {
   private void enterEpoch(GroupSpec next) {
     watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
     group.setOrigin(next);
-    // The promotion has consulted the members, or the operator overrode them.
+    // The replicas need not confirm the new epoch: they either agreed to the promotion, or the
+    // operator forced it.
     readiness.confirm();
     voteGuard.refresh();
   }
 
   /**
    * Appends the first entry of a new epoch, unless the log already has it. Called repeatedly,
-   * because an attempt can fail while the division is starting or the epoch gate is still closed.
+   * because an attempt can fail while the local Raft member is starting or {@link EpochGate} still
+   * blocks appends.
    */
   void appendEpochStartEntry() {
     if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {

@@ -8,8 +8,9 @@ import java.util.Set;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Corrects the commit index of Ratis on a leader whose writes also wait in the {@link
- * HighWatermarkGate}. On all other nodes, the Raft commit index is the high watermark. Thread-safe.
+ * Computes the high watermark, the index up to which entries may be applied. It is lower than
+ * Ratis' commit index on a leader whose writes must reach additional replicas (see {@link
+ * HighWatermarkGate}), and equal to it on all other nodes. Thread-safe.
  */
 final class HighWatermark {
   private final RatisGroup group;
@@ -26,7 +27,10 @@ final class HighWatermark {
     this.watermarkGate = watermarkGate;
   }
 
-  /** Records the end of the log when Ratis reports this leader ready. */
+  /**
+   * Records the last log index at the moment when Ratis reports that this node is ready to act as
+   * leader.
+   */
   void onLeaderReady() {
     lastIndexAtElection = group.log().lastIndex();
   }
@@ -44,8 +48,8 @@ final class HighWatermark {
   }
 
   /**
-   * Returns whether a commit by Ratis is not enough, because this node also waits for a write
-   * quorum or sync quorum.
+   * Returns whether entries that Ratis has committed must still wait for a write quorum or sync
+   * quorum before this node applies them.
    */
   boolean delaysCommit() {
     if (!watermarkGate.hasSyncQuorum()) {
@@ -66,7 +70,8 @@ final class HighWatermark {
       return false;
     }
     EpochHistory history = spec.lineage();
-    if (history != null) { // the state machine may be in an older epoch
+    // Prefer the epoch's metadata, because the state machine may still be in an older epoch.
+    if (history != null) {
       return history.founding().primary().equals(self);
     }
     Optional<ReplicaSet> known = watermarkGate.replicas();

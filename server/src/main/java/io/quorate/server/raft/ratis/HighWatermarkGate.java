@@ -58,8 +58,9 @@ final class HighWatermarkGate implements AutoCloseable {
   private volatile boolean firstPrimary;
 
   /**
-   * Whether this node is in a later epoch that another member started or that has an elected
-   * leader. Such a node only receives commit indexes that have already reached the write quorum.
+   * Whether entries can be applied without checking the write quorum. This is true in any epoch
+   * after the first if another member is the primary or the leader is elected, because the commit
+   * indexes that this node receives have then already reached the quorum.
    */
   private volatile boolean follower;
 
@@ -86,7 +87,7 @@ final class HighWatermarkGate implements AutoCloseable {
   @GuardedBy("this")
   private boolean open;
 
-  /** The term of the last entry that was offered. */
+  /** The term of the last entry passed to {@link #offer}. */
   @GuardedBy("this")
   private long lastTerm;
 
@@ -161,8 +162,8 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Opens the gate after the state machine has been opened with all entries up to the given index
-   * applied.
+   * Allows entries to be applied again, after the state machine has been opened with all entries up
+   * to the given index applied.
    */
   synchronized void opened(long applied, Optional<ReplicaSet> inSyncSet) {
     open = true;
@@ -177,8 +178,9 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Returns whether the epoch's first entry still has to be appended, judging by the entries
-   * offered so far. Appending it again after a restart would undo the changes that followed it.
+   * Returns whether the epoch's first entry, which defines the initial in-sync set, is absent from
+   * the entries seen so far and must be appended. Appending it a second time after a restart would
+   * undo later changes to the in-sync set.
    */
   synchronized boolean needsEpochStartEntry() {
     return isStartingEpoch()
@@ -304,8 +306,9 @@ final class HighWatermarkGate implements AutoCloseable {
   @GuardedBy("this")
   private boolean mayApply(QueuedEntry first) {
     activateChanges();
-    // A change to the in-sync set must be in effect before it is applied, because a member that
-    // has applied it bases promotions on its write quorum.
+    // An entry that changes the in-sync set is applied only once the change is in effect, because
+    // a member that has applied the entry uses the new write quorum to decide whether a promotion
+    // is safe.
     if (isStartingEpoch() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
       return false;
     }
@@ -315,7 +318,7 @@ final class HighWatermarkGate implements AutoCloseable {
     ReplicaSet current = replicas;
     return follower
         || current == null
-        || !current.primary().equals(self) // a replica only sees commits at quorum
+        || !current.primary().equals(self) // replicas learn of commits only after quorum
         || current.rule() == 1
         || Quorums.meetsWriteQuorum(current, storedOn(first.index));
   }
@@ -347,8 +350,8 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Returns whether the change rules out any promotion based on the earlier changes, which some
-   * members may have applied.
+   * Returns whether this change to the in-sync set is on so many members that no promotion can
+   * succeed under any of the earlier changes, which some members may have applied.
    */
   @GuardedBy("this")
   private boolean supersedes(QueuedEntry change, List<QueuedEntry> earlier) {

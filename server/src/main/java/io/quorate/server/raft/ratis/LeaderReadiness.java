@@ -34,8 +34,8 @@ final class LeaderReadiness {
   private volatile long readyTerm = -1;
 
   /**
-   * Whether replicas have confirmed this primary's epoch. It is false from {@link
-   * #requireConfirmation} until the epoch is confirmed or replaced.
+   * Whether replicas have confirmed that this node is still the primary. It is false from the call
+   * to {@link #requireConfirmation} until they confirm or a new epoch starts.
    */
   private volatile boolean confirmed = true;
 
@@ -93,8 +93,8 @@ final class LeaderReadiness {
    */
   boolean mayLead(long term) {
     GroupSpec spec = group.origin();
-    // In a later epoch without elections, only its designated voter may lead. Ratis may still
-    // treat a former voter as a voter.
+    // After a promotion without automatic failover, only the new primary may be the leader,
+    // although Ratis may still consider the former primary a voter.
     return (spec.lineage() == null
             || spec.lineage().founding().hasVote(group.self())
             || spec.isElected())
@@ -120,7 +120,7 @@ final class LeaderReadiness {
             () ->
                 group.elections().isIsolated(term)
                     ? "this leader has lost contact with a majority of the voters: no response from"
-                          + " "
+                        + " "
                         + group.membership().names(unresponsiveVoters())
                     : "elected in " + Terms.format(term) + " and not ready yet");
   }
@@ -152,25 +152,35 @@ final class LeaderReadiness {
     readyTerm = group.currentTerm();
   }
 
-  /** Keeps a primary from being ready until its epoch is confirmed. */
+  /**
+   * Prevents a restarted primary from serving requests until replicas confirm that it is still the
+   * primary.
+   */
   void requireConfirmation() {
     confirmed = false;
   }
 
-  /** Treats the epoch as confirmed without waiting for the replicas. */
+  /**
+   * Lets this primary serve requests without waiting for replicas to confirm that it is still the
+   * primary.
+   */
   void confirm() {
     confirmed = true;
   }
 
-  /** Checks an unconfirmed epoch again, and returns whether this call confirmed it. */
+  /**
+   * Checks whether enough replicas have now confirmed that this node is still the primary. Returns
+   * true only on the call that detects the confirmation.
+   */
   boolean pollConfirmation() {
     return !confirmed && readyTerm == group.currentTerm() && checkConfirmation();
   }
 
   /**
-   * Returns whether the epoch is confirmed. Any reply to an append counts, because the {@link
-   * EpochGate} of a member that is sealed or in a later epoch rejects the call. Call only after
-   * Ratis has reported this leader ready, when {@link HighWatermarkGate} has seen the whole log.
+   * Returns whether enough replicas have confirmed that this node is still the primary. Any reply
+   * to an append counts as a confirmation, because a member that has joined a promotion or a later
+   * epoch rejects the call (see {@link EpochGate}). Call only after Ratis has reported this leader
+   * ready, when {@link HighWatermarkGate} has seen the whole log.
    */
   private boolean checkConfirmation() {
     Set<String> replied =

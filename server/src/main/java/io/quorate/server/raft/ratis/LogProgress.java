@@ -41,7 +41,7 @@ public final class LogProgress {
   private volatile long lastIndexAtStart = -1;
 
   /**
-   * Creates a view of the division's log.
+   * Creates a view of the local Raft log.
    *
    * @param highWatermark a function that caps Ratis' commit index at the high watermark
    */
@@ -73,7 +73,7 @@ public final class LogProgress {
         : highWatermark.applyAsLong(current.getRaftLog().getLastCommittedIndex());
   }
 
-  /** Returns the first index of the local log, or -1 if the division is stopped. */
+  /** Returns the first index of the local log, or -1 if the local Raft member is stopped. */
   public long startIndex() {
     RaftServer.Division current = division.current();
     return current == null ? -1 : current.getRaftLog().getStartIndex();

@@ -43,13 +43,15 @@ public final class LogPurger implements AutoCloseable {
     if (division == null || durable < 0) {
       return;
     }
-    // Without this update, a leader that has purged its log and probes this follower from the
-    // start would not learn how much the follower already has.
+    // Tell Ratis how much this node has durably applied. Otherwise, when a leader that has purged
+    // its log probes this follower from the start, the reply would not show how much the follower
+    // already has.
     division.getRaftLog().updateSnapshotIndex(durable);
     long upTo = Math.min(purgeableUpTo.applyAsLong(durable), durable);
     if (upTo > purged && upTo >= division.getRaftLog().getStartIndex()) {
       LOG.info("purging the Raft log up to index {} (durable index is {})", upTo, durable);
-      // The future never completes if the division closes during the purge.
+      // Use a timeout, because the future never completes if the local Raft member closes during
+      // the purge.
       division.getRaftLog().purge(upTo).orTimeout(60, TimeUnit.SECONDS).join();
       purged = upTo;
     }

@@ -37,9 +37,10 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
   }
 
   /**
-   * Removes a registry, unless it is the server registry of a division that is still running. Ratis
-   * 3.3.0 removes that registry when the division loses leadership, but keeps using it. A division
-   * that is really closing has already removed its election registry.
+   * Removes a metric registry, unless it is the server registry of a Raft member that is still
+   * running. Ratis 3.3.0 removes that registry when the member loses leadership, but keeps using
+   * it. A member that is really closing can be recognized because it has already removed its
+   * election registry.
    */
   @Override
   public boolean remove(MetricRegistryInfo info) {

@@ -49,8 +49,8 @@ final class PendingEntries {
   }
 
   /**
-   * Submits an entry directly to the division. Bypassing the server's executor saves one thread
-   * handoff per entry.
+   * Submits an entry directly to the Ratis division (the local Raft member). Bypassing the Ratis
+   * server's executor saves one thread handoff per entry.
    *
    * @param result a future returned by {@link #add}
    */

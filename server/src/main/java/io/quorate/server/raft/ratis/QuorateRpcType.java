@@ -131,9 +131,9 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Trusts a follower that reports a shorter log than it has acknowledged, which happens after it
-     * truncates a corrupt tail. Ratis would ignore that report for the rest of the term
-     * (RATIS-2523).
+     * Accepts a follower's report that its log is shorter than it previously acknowledged, which
+     * happens after it truncates a corrupt tail. Ratis would ignore that report for the rest of the
+     * term (RATIS-2523).
      */
     @Override
     protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
@@ -233,9 +233,10 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Requests a checkpoint at one index higher than Ratis would. Otherwise a follower whose log
-     * ends just before the start of the leader's log would reply that it needs no checkpoint,
-     * although Ratis cannot append after a purged entry.
+     * Returns the log position that a lagging follower must obtain through a checkpoint, one index
+     * higher than Ratis would ask for. Otherwise a follower whose log ends just before the start of
+     * the leader's log would reply that it needs no checkpoint, although Ratis cannot append after
+     * a purged entry.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {

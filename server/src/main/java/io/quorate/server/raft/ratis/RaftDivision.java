@@ -53,13 +53,14 @@ final class RaftDivision implements DivisionLifecycle {
   private volatile Membership lastKnown = new Membership(Set.of(), Set.of(), Set.of(), List.of());
 
   /**
-   * The division that is currently starting or whose start has failed, or null if there is none.
+   * The Ratis division (local Raft member) that is currently starting or has failed to start, or
+   * null if there is none.
    */
   private volatile RaftServer.@Nullable Division startingDivision;
 
   /**
-   * The start request that is not known to have completed, or null if there is none. Written only
-   * by the thread that starts and stops the division.
+   * The request to start the local Raft member while it may still be in progress, and null
+   * otherwise. Written only by the thread that starts and stops the member.
    */
   private volatile @Nullable CompletableFuture<RaftClientReply> pendingStart;
 
@@ -82,7 +83,7 @@ final class RaftDivision implements DivisionLifecycle {
     this.registry = registry;
   }
 
-  /** Records the division that Ratis has begun to start. Thread-safe. */
+  /** Records the Ratis division (local Raft member) that is being started. Thread-safe. */
   void onStarting(RaftServer.Division division) {
     startingDivision = division;
   }
@@ -97,7 +98,10 @@ final class RaftDivision implements DivisionLifecycle {
     return current;
   }
 
-  /** Returns the division's current membership, or its last known membership if it is stopped. */
+  /**
+   * Returns the group's current membership, or the last known membership if the local Raft member
+   * is stopped.
+   */
   @SuppressWarnings("ReferenceEquality") // immutable objects, so identity implies no change
   Membership membership() {
     RaftServer.Division division = current;
@@ -145,7 +149,7 @@ final class RaftDivision implements DivisionLifecycle {
       return Optional.of("an entry could not be applied");
     }
     if (lifeCycle.isClosingOrClosed() || lifeCycle == LifeCycle.State.EXCEPTION) {
-      return Optional.of("the division is " + lifeCycle);
+      return Optional.of("the local Raft member is " + lifeCycle);
     }
     if (!division.getRaftLog().isOpened()) {
       return Optional.of("the log is closed");
@@ -196,7 +200,7 @@ final class RaftDivision implements DivisionLifecycle {
       join(host.close(requests.removeGroup()));
     } finally {
       current = null;
-      pending.failAll("the division was stopped");
+      pending.failAll("the local Raft member was stopped");
       events.leadershipChanged();
     }
   }
@@ -218,8 +222,8 @@ final class RaftDivision implements DivisionLifecycle {
   @Override
   public void start() throws IOException {
     CompletableFuture<RaftClientReply> start = pendingStart;
-    // Ratis continues a start that timed out here and would reject a second one, so keep waiting
-    // for the same request.
+    // If an earlier start request timed out, Ratis is still processing it and would reject a
+    // second one, so keep waiting for the same request.
     if (start == null || start.isCompletedExceptionally()) {
       closeFailedStart();
       start = requestStart();
@@ -233,8 +237,9 @@ final class RaftDivision implements DivisionLifecycle {
   }
 
   /**
-   * Closes the division left behind by a failed start. Ratis drops it with its directory lock held
-   * and its log and state machine open, which would make every later start fail.
+   * Closes the Ratis division (local Raft member) that a failed start left behind. Ratis abandons
+   * it with its directory locked and its log and state machine open, which would make every later
+   * start fail.
    */
   private void closeFailedStart() throws IOException {
     RaftServer.Division failed = startingDivision;
@@ -260,26 +265,31 @@ final class RaftDivision implements DivisionLifecycle {
     return host.open(requests.addGroup(voters, learners), false);
   }
 
-  /** Stops the division permanently and unregisters the group from the host. */
+  /**
+   * Stops the local Raft member permanently and unregisters the group from the {@link RatisHost}.
+   */
   void close() {
     CompletableFuture<RaftClientReply> start = pendingStart;
     try {
-      if (start != null) { // Ratis cannot remove a division that is still starting
+      if (start != null) { // Ratis cannot remove a group that is still starting
         join(start);
         startingDivision = null;
       }
     } catch (IOException e) {
-      LOG.debug("the pending start of the division failed during shutdown: {}", e.toString());
+      LOG.debug(
+          "the pending start of the local Raft member failed during shutdown: {}", e.toString());
     }
     try {
       join(host.close(requests.removeGroup()));
     } catch (IOException e) {
-      LOG.debug("failed to close the division: {}", e.toString()); // it was already stopped
+      LOG.debug(
+          "failed to close the local Raft member: {}", e.toString()); // it was already stopped
     }
     try {
       closeFailedStart();
     } catch (IOException e) {
-      LOG.warn("cannot close the division left behind by a failed start: {}", e.toString());
+      LOG.warn(
+          "cannot close the local Raft member left behind by a failed start: {}", e.toString());
     }
     host.unregister(group);
   }

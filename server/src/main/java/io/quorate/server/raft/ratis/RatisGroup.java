@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements consensus for one group with Apache Ratis, as one division of the {@link RatisHost}.
+ * Implements consensus for one Raft group with Apache Ratis. The group runs in this node's {@link
+ * RatisHost}.
  *
  * <p>This class wires the parts of the group and reports its status. {@link LeaderReadiness}
  * decides whether the leader may accept writes, {@link EntrySubmitter} appends them, {@link
@@ -202,7 +203,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return policy.get();
   }
 
-  /** Returns whether a committed entry is waiting for more members, which blocks all later ones. */
+  /**
+   * Returns whether a committed entry must be replicated to more members before it can be applied,
+   * which also blocks all later entries.
+   */
   public boolean isBlocked() {
     return watermarkGate.isBlocked();
   }
@@ -270,7 +274,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return LastLeaderContact.since(current);
   }
 
-  /** Keeps a primary from being ready until its epoch is confirmed. Call before {@link #start}. */
+  /**
+   * Prevents a restarted primary from serving requests until replicas confirm that it is still the
+   * primary. Call before {@link #start}.
+   */
   public void requireConfirmation() {
     readiness.requireConfirmation();
   }
@@ -281,8 +288,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Opens the group from its directory, creating the directory if necessary. Blocks until the
-   * division has started.
+   * Opens the group from its directory, creating the directory if necessary. Blocks until the local
+   * Raft member has started.
    */
   public void start() throws IOException {
     division.start();
@@ -434,8 +441,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns the division as soon as Ratis has created it, which may be before its start has
-   * completed. Returns null if it is stopped.
+   * Returns the Ratis division (the local Raft member) as soon as Ratis has created it, even if it
+   * is still starting. Returns null if it is stopped.
    */
   RaftServer.@Nullable Division ratisDivision() {
     try {
@@ -446,8 +453,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns the current term, even while the division is starting, because it can win an election
-   * before its start has completed.
+   * Returns the current term. This also works while the local Raft member is starting, because the
+   * member can win an election before its startup has completed.
    */
   long currentTerm() {
     RaftServer.Division known = ratisDivision();

@@ -47,8 +47,9 @@ import org.apache.ratis.util.LifeCycle;
  */
 public final class RatisHost implements AutoCloseable {
   static {
-    // Ratis would exit the JVM when its port is taken and on any uncaught exception. Turning that
-    // off also replaces the JVM's default handler with one that discards every uncaught exception.
+    // Stop Ratis from exiting the JVM when its port is in use or an exception is uncaught. Doing
+    // so also installs a default handler that discards all uncaught exceptions, so save the
+    // current handler first.
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();
     ExitUtils.setTerminateOnUncaughtException(false);

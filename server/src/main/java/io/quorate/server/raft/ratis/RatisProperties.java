@@ -102,8 +102,8 @@ final class RatisProperties {
   }
 
   /**
-   * Sets the election timeouts of divisions that have not seen a leader yet to the configured
-   * timeouts times the given multiplier.
+   * Sets the election timeouts that apply until a Raft member first sees a leader. They are the
+   * configured timeouts multiplied by the given factor.
    */
   static void setFirstElectionTimeouts(
       RaftProperties properties, RaftSettings settings, int multiplier) {
@@ -129,20 +129,20 @@ final class RatisProperties {
         properties, SizeInBytes.valueOf(settings.segmentCacheBytes()));
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
         properties, SizeInBytes.valueOf(settings.appenderBytes()));
-    // This is half the capacity of a follower's log queue, so a single append never fills it
-    // (design 016).
+    // Limit each AppendEntries request to half the capacity of a follower's log queue, so that a
+    // single request never fills the queue (design 016).
     RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, 2048);
     // The buffer must fit the largest entry plus an 8-byte header. Each group allocates one direct
     // buffer of this size.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(settings.appenderBytes() + 1024));
-    // With composed appends, Ratis acknowledges entries that were never appended. See
-    // DurableAppends.
+    // Disable Ratis' merging of concurrent appends, which can acknowledge entries that were never
+    // appended. See DurableAppends.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-    // The default policy waits 5 s after an error. That is too long for a node that has just
-    // restarted: if another node stops, the cluster may lack a majority until the first has caught
-    // up.
+    // By default, the leader waits 5 s before it retries a failed append. That delays a follower
+    // that has just restarted, and if another node stops in the meantime, the cluster may have no
+    // majority until the follower catches up.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10,100ms,1000000");
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);

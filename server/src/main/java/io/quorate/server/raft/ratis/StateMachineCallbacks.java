@@ -138,7 +138,7 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void applyFailed(TermIndex position, Throwable cause) {
-    if (cause instanceof java.lang.Error) { // applying the entry again would only repeat it
+    if (cause instanceof java.lang.Error) { // a retry would throw the same Error
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
     division.applyFailed(cause);
@@ -152,8 +152,8 @@ final class StateMachineCallbacks implements StateMachineHost {
   public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
       String leader, TermIndex firstAvailable) {
     Optional<PeerAddress> source = group.membership().peer(leader);
-    // The leader joined after this node's last known configuration. Ratis learns the new
-    // configuration only if this call does not fail.
+    // The leader's address is unknown if it joined after the last configuration that this node
+    // has. Return without an error, because Ratis only then learns the new configuration.
     if (source.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -217,8 +217,8 @@ final class StateMachineCallbacks implements StateMachineHost {
   @Override
   public void divisionClosed() {
     if (!events.isStopped()) {
-      LOG.warn("Ratis closed the division");
-      events.run(() -> pending.failAll("the division closed"));
+      LOG.warn("Ratis closed the local Raft member");
+      events.run(() -> pending.failAll("the local Raft member closed"));
       events.leadershipChanged();
     }
   }

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces the {@link VoteFloor} after log damage: the node starts no election, and denies its vote
- * to candidates whose logs end below the floor. Thread-safe.
+ * Restricts voting after part of the log was lost to corruption. Until the log again reaches its
+ * former end (the {@link VoteFloor}), the node starts no election and denies its vote to candidates
+ * whose logs end before that position. Thread-safe.
  */
 final class VoteGuard implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);
@@ -30,7 +31,10 @@ final class VoteGuard implements ServerInterceptor {
   private final Supplier<GroupSpec> group;
   private final Supplier<TermIndex> logEnd;
 
-  /** The vote floor while the log ends below it, and null otherwise. */
+  /**
+   * The position that the log may have reached before it was damaged, or null if the log is intact
+   * or has caught up to that position.
+   */
   private volatile @Nullable VoteFloor floor;
 
   private RaftServer.@Nullable Division division;
@@ -40,7 +44,10 @@ final class VoteGuard implements ServerInterceptor {
     this.logEnd = logEnd;
   }
 
-  /** Loads the vote floor of a division that is starting and has not taken a role yet. */
+  /**
+   * Loads any voting restriction ({@link VoteFloor}) that log damage left on disk. Called while the
+   * local Raft member is starting, before it takes a role.
+   */
   synchronized void starting(RaftServer.Division started) throws IOException {
     division = started;
     floor =
@@ -49,7 +56,10 @@ final class VoteGuard implements ServerInterceptor {
     ElectionPause.set(started, floor != null);
   }
 
-  /** Lifts the voting restrictions once the log has reached the vote floor. */
+  /**
+   * Lifts the voting restrictions once a damaged log has caught up to the position that it may have
+   * reached before the damage.
+   */
   void refresh() {
     VoteFloor pending = floor;
     if (pending != null && !pending.isAbove(logEnd.get(), group.get())) {

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * One voter of a {@link WarmupGroup}. It supports what the warm-up exercises, namely proposing
- * entries and starting elections. Its membership never changes. Thread-safe.
+ * One voter of the temporary in-process Raft group ({@link WarmupGroup}) that warms up the JVM's
+ * failover code. It supports only proposing entries and starting elections, and its membership
+ * never changes. Thread-safe.
  */
 public final class WarmupMember implements Consensus, ElectionControl {
   private final RatisHost host;

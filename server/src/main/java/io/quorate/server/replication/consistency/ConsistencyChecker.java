@@ -30,11 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects members whose data differs, by comparing state digests. Runs on its own thread.
+ * Detects members whose data differs, by comparing digests (checksums) of their state. Runs on its
+ * own thread.
  *
- * <p>While the data is changing, the leader periodically logs a digest mark. Every member records
- * its digest at that entry and reports it to the leader, which broadcasts the majority's digest. A
- * member with a different digest halts.
+ * <p>While the data is changing, the leader periodically appends a digest mark, a log entry at
+ * which every member records its digest. The members report these digests to the leader, which
+ * broadcasts the majority's digest. A member with a different digest halts.
  *
  * <p>A leader transfers leadership before it halts. If no other member can become the leader, it
  * keeps serving, because a cluster that serves and reports the problem is more useful than one that
@@ -66,21 +67,25 @@ public final class ConsistencyChecker implements AutoCloseable {
 
   private @Nullable PeriodicTask thread;
 
-  /** A member's latest digest mark and the time at which the leader received it. */
+  /**
+   * The latest state digest that a member has reported, and the time at which the leader received
+   * it.
+   */
   private record ReportedMark(DigestMark mark, long nanos) {}
 
   // Accessed only by the polling thread.
   private long lastMarkIndex;
   private long lastMarkNanos;
-  private long comparedIndex = -1; // index of the last compared mark
+  private long comparedIndex = -1; // log index of the last compared digest
 
   /**
    * Creates a checker, which does nothing until {@link #start} is called.
    *
-   * @param proposeMark proposes a {@link Command.DigestMark}
+   * @param proposeMark proposes a {@link Command.DigestMark}, the log entry at which every member
+   *     records its state digest
    * @param halt halts this node with the given reason, after transferring leadership if necessary;
    *     blocks, and returns false without halting if no other member can become the leader
-   * @param interval the time between digest marks
+   * @param interval the time between digest comparisons
    */
   public ConsistencyChecker(
       Consensus replicator,
@@ -114,7 +119,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     }
   }
 
-  /** Records the result that the leader has broadcast. Thread-safe. */
+  /** Records the result of the consistency check that the leader has broadcast. Thread-safe. */
   public void onLeaderResult(ConsistencyVerdict message) {
     result = message;
   }
@@ -134,7 +139,10 @@ public final class ConsistencyChecker implements AutoCloseable {
     return result.getLeaderDivergent();
   }
 
-  /** Returns the latest result, which the leader broadcasts to all members. Thread-safe. */
+  /**
+   * Returns the latest result of the consistency check, which the leader broadcasts to all members.
+   * Thread-safe.
+   */
   public ConsistencyVerdict result() {
     return result;
   }
@@ -169,14 +177,17 @@ public final class ConsistencyChecker implements AutoCloseable {
     replaced = !starting;
   }
 
-  /** Returns this node's digest at the latest mark, to be reported to the leader. Thread-safe. */
+  /**
+   * Returns this node's state digest at the latest digest mark (a log entry at which all members
+   * record theirs), to be reported to the leader. Thread-safe.
+   */
   public Optional<DigestAt> mark() {
     return lastMark().map(ConsistencyChecker::toProto);
   }
 
   /**
-   * Returns a description of the current data mismatch, if there is one and no member halts because
-   * of it. Thread-safe.
+   * Returns a description of the current data mismatch between members, if it is one that no member
+   * resolves by halting, for example because no majority agrees. Thread-safe.
    */
   public Optional<String> dispute() {
     return Optional.of(result.getDispute()).filter(text -> !text.isEmpty());
@@ -199,8 +210,8 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns whether the next mark is due. The interval counts from the last mark seen, so a new
-   * leader keeps the previous leader's schedule.
+   * Returns whether the next digest comparison is due. The interval counts from the last digest
+   * mark seen in the log, so a new leader keeps the previous leader's schedule.
    */
   private boolean isDue() {
     long last = lastMark().map(DigestMark::index).orElse(0L);
@@ -260,8 +271,8 @@ public final class ConsistencyChecker implements AutoCloseable {
           "data differs between nodes since log index %d or earlier: %s. Nodes with wrong data keep running, because the remaining voters would not be a majority. To replace a wrong copy: quorate replication resync NODE"
               .formatted(own.index(), tally.describeGroups(membership::nameOf)));
     }
-    // Without a majority the result is still open, because the members report their digests one by
-    // one after a mark.
+    // If no majority agrees yet, the result may still change, because the members' digests arrive
+    // one by one.
     if (!builder.getDispute().isEmpty() || (majority.isPresent() && canHalt)) {
       digestMismatch = builder.build();
     }
@@ -279,14 +290,15 @@ public final class ConsistencyChecker implements AutoCloseable {
             .filter(mark -> mark.index() == majority.index())
             .findFirst();
     if (own.isEmpty()) {
-      return; // this node has not reached the mark yet
+      return; // this node has not applied that log index yet
     }
     if (own.get().equals(majority)) {
       comparedIndex = majority.index();
     } else if (!halt.test(
         "the data of this node differs from the majority's since log index %d or earlier"
             .formatted(majority.index()))) {
-      comparedIndex = majority.index(); // no successor; retry at the next mark
+      // No other member could become the leader, so try again at the next comparison.
+      comparedIndex = majority.index();
     }
   }
 

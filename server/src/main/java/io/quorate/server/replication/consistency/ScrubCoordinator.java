@@ -33,7 +33,10 @@ public final class ScrubCoordinator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubCoordinator.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
-  /** The minimum time between scrubs that are triggered by the replacement of a member's data. */
+  /**
+   * The minimum time between the scrubs (full data comparisons) that run automatically after a
+   * member's data has been replaced by a resync.
+   */
   private static final Duration MIN_RESCRUB_INTERVAL = Duration.ofSeconds(30);
 
   private final Consensus replicator;
@@ -60,9 +63,10 @@ public final class ScrubCoordinator implements AutoCloseable {
    * Starts the polling thread.
    *
    * @param sender sends a request to the member with the given peer ID, which may be this node
-   * @param proposeMark proposes a digest mark and returns its log index
+   * @param proposeMark proposes the log entry at which all members take a snapshot to compare, and
+   *     returns its index
    * @param interval the time between periodic scrubs; zero means that scrubs run only on request
-   * @param localSnapshot this node's own participant in scrubs
+   * @param localSnapshot the component that serves this node's side of a scrub
    * @param isWitness tests whether a member is a witness and therefore has no data to compare
    */
   public ScrubCoordinator(

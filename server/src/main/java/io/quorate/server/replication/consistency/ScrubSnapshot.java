@@ -63,14 +63,15 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   private boolean active;
 
   /**
-   * Whether the comparison's digest mark is known, so that snapshots at other marks can be dropped.
+   * Whether the leader has named the log index at which to compare, so that snapshots at other
+   * indexes can be released.
    */
   @GuardedBy("this")
   private boolean markKnown;
 
   /**
-   * The generation of the state being compared, or -1 before the first comparison. Accessed only by
-   * the comparison thread.
+   * The generation number of the local state under comparison, which changes when that state is
+   * replaced, or -1 before the first comparison. Accessed only by the comparison thread.
    */
   private long generation = -1;
 
@@ -102,10 +103,11 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
           try {
             return step(request).build();
           } catch (CorruptStateException damage) {
-            // Do not halt here: only the leader knows whether a majority would remain.
+            // Report the corruption instead of halting, because only the leader knows whether a
+            // majority of the voters would remain without this node.
             throw RequestException.corrupt(String.valueOf(damage.getMessage()));
           } catch (StateReplacedException e) {
-            throw RequestException.unavailable("its data has just been replaced");
+            throw RequestException.unavailable("the node's data has just been replaced");
           }
         },
         thread);
@@ -196,15 +198,15 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     try {
       state.awaitApplied(index).get(CATCH_UP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      throw RequestException.unavailable("it is too far behind");
+      throw RequestException.unavailable("the node is too far behind the leader");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw RequestException.unavailable("it is stopping");
+      throw RequestException.unavailable("the node is stopping");
     }
     synchronized (this) {
       View view = views.get(index);
       if (view == null) {
-        throw RequestException.unavailable("its data has just been replaced");
+        throw RequestException.unavailable("the node's data has just been replaced");
       }
       if (!markKnown) {
         markKnown = true;
@@ -238,7 +240,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   private <T> T withEngine(Function<Engine, T> query) {
     return state
         .query(query)
-        .orElseThrow(() -> RequestException.unavailable("its state is not open"));
+        .orElseThrow(() -> RequestException.unavailable("the node's state is not open"));
   }
 
   private CompareReply.Builder release(Release end) {
@@ -246,7 +248,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     releasedNanos = System.nanoTime();
     releaseSnapshots();
     if (!end.getDivergent().isEmpty()
-        && generation == state.generation()) { // unless replaced since
+        && generation == state.generation()) { // replaced data is no reason to halt
       var _ = halt.test(end.getDivergent());
     }
     return CompareReply.newBuilder();

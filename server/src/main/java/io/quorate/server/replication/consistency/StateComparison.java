@@ -136,8 +136,8 @@ final class StateComparison {
    * Runs the comparison and returns its report. Blocks.
    *
    * @param self the peer ID of this node
-   * @param proposeMark proposes a digest mark, at which all members pin their state, and returns
-   *     its log index
+   * @param proposeMark proposes the log entry at which all members take a snapshot to compare, and
+   *     returns its index
    */
   ScrubReport run(String self, Supplier<CompletableFuture<Long>> proposeMark)
       throws InterruptedException {
@@ -154,7 +154,8 @@ final class StateComparison {
         }
       }
     } catch (ExecutionException | TimeoutException e) {
-      compared.forEach(id -> unchecked.put(id, "the digest mark could not be written to the log"));
+      compared.forEach(
+          id -> unchecked.put(id, "the log entry that starts the scrub could not be written"));
     }
     report.setTookMs((System.nanoTime() - startNanos) / 1_000_000);
     finish(requested, self);
@@ -171,7 +172,8 @@ final class StateComparison {
     Map<String, CompareReply> replies;
     do {
       long startNanos = System.nanoTime();
-      // Include members that have finished, or they would drop the idle comparison.
+      // Also send the request to members that have already verified all their files. Otherwise
+      // they would consider the comparison abandoned and release their snapshots.
       replies = send(compared, next);
       throttle(startNanos);
     } while (replies.values().stream().anyMatch(CompareReply::getMore));
@@ -322,7 +324,7 @@ final class StateComparison {
       try {
         replies.put(id, item.getValue().get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
       } catch (TimeoutException e) {
-        unchecked.put(id, "it did not respond");
+        unchecked.put(id, "the node did not respond");
       } catch (ExecutionException e) {
         drop(id, e.getCause());
       }
@@ -335,10 +337,11 @@ final class StateComparison {
     Error error =
         failure instanceof RequestException e
             ? e.error()
-            : RequestException.unavailable("it cannot be reached").error();
+            : RequestException.unavailable("the node cannot be reached").error();
     switch (error.getCode()) {
       case DATA_CORRUPT -> damaged.put(id, error.getMessage());
-      case INVALID_ARGUMENT -> unchecked.put(id, "its version does not support scrubs");
+      case INVALID_ARGUMENT ->
+          unchecked.put(id, "the node's Quorate version does not support scrubs");
       default -> unchecked.put(id, error.getMessage());
     }
   }
@@ -422,8 +425,8 @@ final class StateComparison {
   }
 
   /**
-   * Returns a description of the mismatch if no member halts because of it, or an empty string if
-   * there is no such mismatch.
+   * Returns a description of a data mismatch that no member resolves by halting, for example
+   * because no majority agrees. Returns an empty string if there is no such mismatch.
    */
   String dispute(Set<String> requested) {
     String notHalted =

@@ -42,16 +42,17 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private volatile long requestedAt;
   private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
-  private TermIndex reported = TermIndex.NONE; // this field and below: ticker thread only
+  private TermIndex reported =
+      TermIndex.NONE; // this and later fields are confined to the ticker thread
   private long reportedAt;
   private int ticks;
 
   /**
    * Creates a reporter.
    *
-   * @param mark supplies this node's digest at the latest digest mark, the entry at which all
-   *     members record theirs
-   * @param heartbeat the interval after which an unchanged index is reported again
+   * @param mark supplies this node's latest state digest, which the leader compares with those of
+   *     the other members
+   * @param heartbeat the interval after which an unchanged applied index is reported again
    */
   public ProgressReporter(
       Consensus replicator,
@@ -84,8 +85,8 @@ public final class ProgressReporter implements PeriodicTask.Task {
   }
 
   /**
-   * Schedules another report, because the leader considers this node further behind than it may
-   * actually be. Thread-safe.
+   * Schedules another report of this node's applied index, because the leader's view of it may be
+   * out of date. Thread-safe.
    */
   public void requestResend() {
     resendRequested = true;

@@ -110,8 +110,8 @@ public final class ReplicaLagMonitor {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
     List<String> reachable = others.stream().filter(replicator::isResponsive).toList();
-    // If no replica is reachable, use the unreachable ones: the entries they stored were safe when
-    // contact was lost.
+    // If no replica is reachable, count the unreachable ones, because the entries that they had
+    // stored were safely replicated when contact was lost.
     List<String> candidates = reachable.isEmpty() ? others : reachable;
     long highestMatchIndex = candidates.stream().mapToLong(replicator::matchIndex).max().orElse(-1);
     if (others.isEmpty() || highestMatchIndex >= acknowledged) {
@@ -175,8 +175,8 @@ public final class ReplicaLagMonitor {
   }
 
   /**
-   * Sets the replica's lag fields and returns how long it has been missing an entry, or empty if
-   * that is longer than this node has records for.
+   * Sets the replica's lag fields and returns the age of the oldest committed entry that it lacks.
+   * Returns empty if that entry is older than the commit times that this node remembers.
    */
   private Optional<Duration> measureLag(
       ReplicaStatus.Builder replica, Progress report, CatchUpEstimator catchUp, long now) {

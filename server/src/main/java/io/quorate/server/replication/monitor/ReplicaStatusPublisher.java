@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * stops receiving them estimates for itself how stale its data may be.
  */
 public final class ReplicaStatusPublisher implements PeriodicTask.Task {
-  /** The number of ticks between broadcasts. */
+  /** The number of timer ticks between the leader's broadcasts of the replica statuses. */
   private static final int BROADCAST_TICKS = 20;
 
   /** The minimum time for which a broadcast from the leader is considered current. */
@@ -44,7 +44,8 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Broadcast lastBroadcast;
-  private Set<String> notServingReads = Set.of(); // this field and below: ticker thread only
+  private Set<String> notServingReads =
+      Set.of(); // this and later fields are confined to the ticker thread
   private int ticks;
 
   /**
@@ -163,7 +164,8 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
             .sinceLeaderContact()
             .filter(sinceContact -> sinceContact.compareTo(timeout) < 0)
             .isPresent()) {
-      // The leader is alive but broadcasts no statuses, so it runs the previous version.
+      // The leader is alive but broadcasts no replica statuses, so it must be running the previous
+      // Quorate release.
       return ReplicaStatus.newBuilder()
           .setNodeId(id)
           .setId(replicator.membership().nameOf(id))
@@ -177,10 +179,10 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   }
 
   /**
-   * Estimates this node's status when no recent broadcast from the leader includes it.
+   * Estimates this node's replica status when no recent broadcast from the leader includes it.
    *
-   * @param unknown true if no broadcast has arrived since startup; otherwise this node may have
-   *     been the leader that sent the last one
+   * @param unknown true if no broadcast has arrived since startup. If false and the last broadcast
+   *     omits this node, this node may have sent that broadcast itself as the leader
    */
   private ReplicaStatus estimateOwnStatus(
       Optional<ReplicaStatus> reported, Duration age, boolean unknown) {

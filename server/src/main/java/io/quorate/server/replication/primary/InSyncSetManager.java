@@ -116,9 +116,9 @@ public final class InSyncSetManager implements AutoCloseable {
   }
 
   /**
-   * Flushes the state once it contains a new in-sync set. Every member must still know the set
-   * after a crash. Otherwise a primary might wait for members that no longer count, and replicas
-   * could not rule out data loss under an earlier write quorum.
+   * Flushes the state machine to disk once it has applied a new in-sync set, so that the set
+   * survives a crash. Otherwise a restarted primary might wait for members that have left the set,
+   * and replicas could not rule out data loss under an earlier write quorum.
    */
   private void flushIfChanged(ReplicaSet current) {
     if (!current.equals(flushed)

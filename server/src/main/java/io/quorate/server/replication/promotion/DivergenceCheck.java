@@ -63,7 +63,7 @@ final class DivergenceCheck {
     GroupSpec group = GroupSpec.of(member.getGroup());
     EpochHistory history = Objects.requireNonNull(group.lineage());
     String firstPrimary = history.founding().primary();
-    return "%s is in epoch %d (%s), which %s started"
+    return "%s is in epoch %d (%s), started by %s"
         .formatted(
             member.getName(),
             group.epoch(),

@@ -50,12 +50,14 @@ final class EpochPlanner {
   }
 
   /**
-   * Returns a new epoch that starts from the most up-to-date log among the sealed members.
+   * Returns a new epoch that starts from the most up-to-date log among the sealed members, which
+   * have stopped accepting entries for this promotion.
    *
    * @param elected whether the members will elect their leader; if false, {@code firstPrimary} is
    *     the primary
-   * @param change the mode of the new epoch, or null to keep the current mode
-   * @param upgraded whether all members are known to honor a mode that is recorded in the epoch
+   * @param change the replication mode of the new epoch, or null to keep the current mode
+   * @param upgraded whether all members are known to run a release that uses the mode recorded in
+   *     the epoch instead of its configured mode
    */
   static GroupSpec fromBestLog(
       MemberStates sealed,
@@ -83,7 +85,7 @@ final class EpochPlanner {
     Set<String> members = new HashSet<>(known.members());
     members.add(firstPrimary);
     if (elected) {
-      if (forced) { // dropped members regain their votes when they return
+      if (forced) { // unreachable members lose their votes until they return
         members.retainAll(sealed.byId().keySet());
       }
       return ReplicaSet.ofVoters(firstPrimary, members, forced, ballot.epoch())
@@ -138,7 +140,8 @@ final class EpochPlanner {
       boolean modeRecorded) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
-    for (GroupSpec group : List.of(last, sealed.group())) { // a closed group may omit members
+    // Merge both member lists, because a node whose group is closed may report an incomplete one.
+    for (GroupSpec group : List.of(last, sealed.group())) {
       for (GroupSpec.Member peer : group.peers()) {
         boolean votes = initialSet.hasVote(peer.id());
         if (votes || sealed.byId().containsKey(peer.id()) || !isReplaced(peer, last)) {

@@ -13,16 +13,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this node in the cluster's latest epoch. A background thread periodically enters any epoch
- * that started while the node was offline, retries opening the group after a failure, and starts a
- * promotion itself if the one that sealed this node never completes.
+ * that started while the node was offline, and retries opening the Raft group after a failure. If a
+ * promotion froze this node's log and then never completes, the thread starts a new promotion.
  */
 public final class EpochWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EpochWatcher.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * How long a sealed node waits for the new epoch before it assumes that the promotion coordinator
-   * has failed.
+   * How long a sealed node (one whose log is frozen for a promotion) waits for the new epoch before
+   * it assumes that the promotion coordinator has failed.
    */
   private static final Duration SEALED_TIMEOUT = Duration.ofSeconds(5);
 

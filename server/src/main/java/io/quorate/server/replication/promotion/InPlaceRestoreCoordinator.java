@@ -48,7 +48,7 @@ final class InPlaceRestoreCoordinator {
    * Creates a coordinator.
    *
    * @param resume a callback that returns the members to service with their existing data if the
-   *     restore is aborted after they were sealed
+   *     restore is aborted after their logs were frozen
    */
   InPlaceRestoreCoordinator(PromotionRpc rpc, Consumer<PromotionRequest> resume) {
     this.rpc = rpc;
@@ -95,8 +95,9 @@ final class InPlaceRestoreCoordinator {
       sealed.checkBackupCopied(backupEnd);
     } catch (RequestException rejection) {
       try {
-        resume.accept(PromotionRequest.newBuilder().setNode(leader).build()); // undo the seals
-      } catch (RequestException resumeFailure) { // members retry once a quorum is up
+        resume.accept(
+            PromotionRequest.newBuilder().setNode(leader).build()); // unfreeze the members' logs
+      } catch (RequestException resumeFailure) { // the members retry when a quorum is back
         LOG.info(
             "the cluster has no leader until more members respond: {}",
             resumeFailure.error().getMessage());

@@ -40,8 +40,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns a copy without the members that the most up-to-date log has removed but that an older
-   * log still lists. A removed member that responded is kept as long as a quorum may need it.
+   * Returns a copy without the members that have been removed according to the most up-to-date log,
+   * although an older log still lists them. A removed member that responded is kept as long as a
+   * quorum may need it.
    */
   MemberStates withoutRemoved() {
     PromotionStepReply best = best();
@@ -141,8 +142,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the most recent in-sync set. If leaders are elected, the result has the replication
-   * mode of the given member or, failing that, of another member with data.
+   * Returns the most recent in-sync set. If the cluster elects its leader, the set's replication
+   * mode is taken from the given member or, failing that, from another member with data.
    */
   ReplicaSet latestInSyncSetInModeOf(String id) {
     ReplicaSet last = latestInSyncSet();
@@ -200,8 +201,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Throws a {@code RequestException} unless a write quorum has copied the backup and the remaining
-   * members cannot continue without that quorum.
+   * Throws a {@code RequestException} unless enough members have copied the backup for an in-place
+   * restore. They must form a write quorum, and the remaining members must be unable to continue
+   * without them.
    */
   void checkBackupCopied(TermIndex backup) {
     if (byId.isEmpty() || !loss().isNone() || !isMembershipStable()) {
@@ -305,8 +307,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the members that may predate entry version 7, and so let their configuration override a
-   * recorded mode. An unreachable member counts unless another member knows that all are upgraded.
+   * Returns the members that may run a Quorate release older than log entry version 7. Such a
+   * release uses its configured replication mode instead of the mode recorded for the cluster. An
+   * unreachable member is included unless another member knows that all members have been upgraded.
    */
   Set<String> notUpgraded() {
     boolean allKnown =

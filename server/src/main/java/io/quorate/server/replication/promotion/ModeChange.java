@@ -99,7 +99,7 @@ record ModeChange(String mode, int syncQuorum) {
     Set<String> older = states.notUpgraded();
     if (!older.isEmpty()) {
       throw RequestException.refused(
-          "the mode cannot be changed until all members are known to apply entry version %d, because an older version would use its configured mode; upgrade or start %s"
+          "the mode cannot be changed until all members are known to support log entry version %d, because an older Quorate release would keep using its configured mode; upgrade or start %s"
               .formatted(Entry.RECORDED_MODE, states.names(older)));
     }
   }

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the steps of a promotion on this node, like an acceptor in Paxos: it reports the node's
- * state, seals the node for a ballot, and enters a new epoch. Thread-safe. Steps run one at a time,
- * and methods may block.
+ * state, seals the node (promises a ballot and freezes the log), and enters a new epoch.
+ * Thread-safe. Steps run one at a time, and methods may block.
  */
 public final class PromotionAcceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionAcceptor.class);
@@ -47,7 +47,10 @@ public final class PromotionAcceptor {
   private final PromotionParticipant participant;
   private final ReentrantLock step = new ReentrantLock();
 
-  /** The {@link System#nanoTime} at which this node was last sealed or entered an epoch. */
+  /**
+   * The {@link System#nanoTime} at which this node last froze its log for a promotion or entered an
+   * epoch.
+   */
   private volatile long waitingSinceNanos = System.nanoTime();
 
   /**
@@ -102,7 +105,7 @@ public final class PromotionAcceptor {
    */
   void persistMembers() {
     Optional<GroupSpec> current = participant.group();
-    if (step.tryLock()) { // prevents a concurrent epoch change
+    if (step.tryLock()) { // the lock prevents a concurrent epoch change
       try {
         current
             .filter(group -> group.peer(directory.nodeId()).isPresent())
@@ -224,9 +227,9 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Seals this node for a ballot. The order matters: the promise is persisted, then the log is
-   * frozen, and only then is its last position reported. A primary accepts writes until the promise
-   * is persisted.
+   * Seals this node, which means that it promises the ballot and stops accepting log entries. The
+   * order matters: the promise is persisted, then the log is frozen, and only then is the log's
+   * last position reported. A primary accepts writes until the promise is persisted.
    */
   @GuardedBy("step")
   private void seal(Seal seal) {
@@ -249,7 +252,8 @@ public final class PromotionAcceptor {
       participant.seal();
     }
     waitingSinceNanos = System.nanoTime();
-    LOG.info("{} is sealed for epoch {}", name, ballot.epoch());
+    LOG.info(
+        "{} has stopped accepting log entries for the promotion to epoch {}", name, ballot.epoch());
   }
 
   private void checkAccepted(Ballot ballot) {
@@ -265,7 +269,8 @@ public final class PromotionAcceptor {
   private void enter(GroupSpec described) throws IOException {
     GroupSpec next = described.withInitialVoters();
     if (next.peer(directory.nodeId()).isEmpty()) {
-      throw RequestException.unavailable( // only the leader knows if it was removed
+      // The error is retryable, because only the leader knows whether this node was removed.
+      throw RequestException.unavailable(
           "epoch %d does not list %s as a member".formatted(next.epoch(), name));
     }
     GroupSpec current = directory.enteredGroup().orElseThrow();
@@ -274,7 +279,7 @@ public final class PromotionAcceptor {
       if (isConflict(current, next)) {
         throw RequestException.refused(conflictMessage(current, next));
       }
-      participant.seal(); // members outside the quorum may not be sealed yet
+      participant.seal(); // the coordinator may not have frozen this node's log
       boolean restored = Objects.requireNonNull(next.lineage()).restored();
       if (!restored) {
         checkStartPosition(next);
@@ -302,7 +307,7 @@ public final class PromotionAcceptor {
             .orElseThrow(PromotionAcceptor::notAMember)
             .end()
             .equals(history.startPosition())) {
-      directory.promise(Ballot.of(next)); // otherwise it would stay sealed indefinitely
+      directory.promise(Ballot.of(next)); // otherwise the log would stay frozen
       throw RequestException.unavailable(
           "the log of %s does not end where epoch %d starts".formatted(name, next.epoch()));
     }
@@ -346,8 +351,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Opens this node's group, unless it is already open or the node is sealed for a later epoch. May
-   * be called again after a failure.
+   * Opens this node's Raft group, unless it is already open or the node has promised a ballot for a
+   * later epoch. May be called again after a failure.
    */
   public void open() throws IOException {
     step.lock();

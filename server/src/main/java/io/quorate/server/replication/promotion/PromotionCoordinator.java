@@ -37,14 +37,14 @@ public final class PromotionCoordinator {
           + " recover apply --accept-loss`; writes that exist only in its log will be lost";
 
   /**
-   * How long a running promotion blocks promotions through other nodes. A promotion that takes
-   * longer may be stuck.
+   * How long a running promotion makes other nodes reject promotion requests. The limit exists
+   * because a promotion that takes longer may be stuck.
    */
   private static final Duration CLAIM_TIMEOUT = PromotionExecutor.CATCH_UP_TIMEOUT.plusSeconds(5);
 
   /**
-   * How long to wait for a node that received a promotion request at the same time to notice this
-   * node and back off.
+   * How long this node waits for another node that received a promotion request at the same time to
+   * notice the conflict and back off.
    */
   private static final Duration RIVAL_BACKOFF_TIMEOUT = Duration.ofMillis(500);
 
@@ -56,7 +56,10 @@ public final class PromotionCoordinator {
   private final ReentrantLock promotionLock = new ReentrantLock();
   private final AtomicBoolean requestInProgress = new AtomicBoolean();
 
-  /** Whether this node has left an older epoch on its own and has yet to notify the leader. */
+  /**
+   * Whether this node has moved from an older epoch to the latest one automatically, and has not
+   * notified the leader yet.
+   */
   private volatile boolean rejoined;
 
   /**
@@ -99,8 +102,8 @@ public final class PromotionCoordinator {
     }
     acceptor.announcePromotion(CLAIM_TIMEOUT);
     try {
-      return runExclusively(
-          PromotionRpc.BUSY_TIMEOUT, () -> run(request)); // an automatic attempt is usually short
+      // Wait briefly for any automatically started promotion, which is usually short.
+      return runExclusively(PromotionRpc.BUSY_TIMEOUT, () -> run(request));
     } finally {
       acceptor.announcePromotion(Duration.ZERO);
       requestInProgress.set(false);

@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes one promotion: queries and seals the members, starts the new epoch, and repeats these
- * steps for as long as the {@link PromotionPlanner} asks for another attempt. An instance is used
- * once, by one thread, and its methods block.
+ * Executes one promotion: queries the members, seals them (freezes their logs), starts the new
+ * epoch, and repeats these steps for as long as the {@link PromotionPlanner} asks for another
+ * attempt. An instance is used once, by one thread, and its methods block.
  */
 final class PromotionExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionExecutor.class);
@@ -52,8 +52,8 @@ final class PromotionExecutor {
   private final PromotionPlanner planner;
 
   /**
-   * Whether members may have been sealed. From then on, an error must not claim that nothing has
-   * changed.
+   * Whether the promotion may already have frozen some members' logs. From then on, an error must
+   * not claim that nothing has changed.
    */
   private boolean begun;
 
@@ -61,12 +61,15 @@ final class PromotionExecutor {
   private long startedEpoch;
 
   /**
-   * The target's id if the last epoch was started without sealing the target; otherwise an empty
-   * string.
+   * The ID of the member to promote, if the last epoch was started without that member having
+   * frozen its log; otherwise an empty string.
    */
   private String unsealedTarget = "";
 
-  /** The reason why the target was not sealed, phrased to follow the target's name in a message. */
+  /**
+   * The reason why the member to promote did not freeze its log, phrased to follow the member's
+   * name in a message.
+   */
   private String unsealedReason = "";
 
   /** The description of the accepted data loss, to be appended to the result message. */
@@ -81,7 +84,10 @@ final class PromotionExecutor {
    */
   private boolean planned;
 
-  /** The {@link System#nanoTime} of the request or, in a planned switchover, of the first seal. */
+  /**
+   * The {@link System#nanoTime} at which the promotion was requested or, in a planned switchover,
+   * at which the first member was told to stop accepting entries.
+   */
   private long startNanos;
 
   /**
@@ -176,15 +182,16 @@ final class PromotionExecutor {
         && !elected
         && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
         && !deadline.isPast()) {
-      PromotionRpc.pause(20); // writes continue meanwhile
+      PromotionRpc.pause(20); // the primary still accepts writes during this wait
       states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
     }
     return states;
   }
 
   /**
-   * Makes one attempt: seals the members, starts the new epoch on its first primary, and has the
-   * other members enter it. The caller must query the members to learn the outcome.
+   * Makes one promotion attempt: freezes the members' logs, starts the new epoch on its first
+   * primary, and has the other members enter it. The caller must query the members to learn the
+   * outcome.
    */
   private void startEpoch(MemberStates before, String target, boolean elected) {
     Ballot ballot = EpochPlanner.nextBallot(before);
@@ -195,11 +202,13 @@ final class PromotionExecutor {
       return;
     }
     Loss loss = sealed.loss();
-    // If fewer members were sealed than responded earlier, the loss estimate is no longer valid.
+    // The data loss was estimated from the members that responded earlier. That estimate is valid
+    // only if all of them have now frozen their logs.
     boolean allSealed = sealed.byId().keySet().containsAll(before.byId().keySet());
     if (!loss.isNone() && !(request.getAcceptLoss() && allSealed)) {
       LOG.info(
-          "too few members could be sealed for epoch {}: another node may be running a promotion",
+          "too few members stopped accepting log entries for the promotion to epoch {}; another"
+              + " node may be running a promotion",
           epoch);
       return;
     }

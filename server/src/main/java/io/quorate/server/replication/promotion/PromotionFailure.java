@@ -5,8 +5,8 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 
 /**
- * Builds the error for a promotion that failed after members were sealed. The error describes the
- * state that the cluster was left in.
+ * Builds the error for a promotion that failed after members had stopped accepting log entries for
+ * it. The error describes the state that the cluster was left in.
  */
 final class PromotionFailure {
   private PromotionFailure() {}
@@ -62,8 +62,8 @@ final class PromotionFailure {
   }
 
   /**
-   * Returns sentences to append that explain how sealed members return to service, or an empty
-   * string if no member is waiting.
+   * Returns sentences to append to the error that explain how members whose logs are frozen return
+   * to service, or an empty string if no member is waiting.
    */
   static String recoveryAdvice(MemberStates states) {
     if (!states.isAnySealed() || states.acceptsWrites(states.leader())) {
@@ -71,7 +71,7 @@ final class PromotionFailure {
     }
     if (states.loss().isNone()) {
       return ". The members should resume automatically within a few seconds; if they do not, check"
-                 + " their logs";
+          + " their logs";
     }
     return ". The members will resume automatically once %s can be reached. Otherwise, stop the unreachable members permanently and run `quorate %s --accept-loss`"
         .formatted(

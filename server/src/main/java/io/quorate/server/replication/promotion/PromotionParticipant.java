@@ -61,8 +61,8 @@ public interface PromotionParticipant {
   void entriesAfter(long index, Consumer<Entry> consumer) throws IOException;
 
   /**
-   * Stops accepting writes and waits up to {@code timeout} for the replica to receive the entire
-   * log. Does nothing unless this node is the primary.
+   * Stops accepting writes and waits up to {@code timeout} for the given replica to receive the
+   * entire log, in preparation for a switchover. Does nothing unless this node is the primary.
    */
   void yieldTo(String replica, Duration timeout);
 

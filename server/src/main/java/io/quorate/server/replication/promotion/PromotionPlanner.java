@@ -44,12 +44,13 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   record Retry(String target, String lastRejection) implements Step {}
 
   /**
-   * The facts from before the first attempt, against which all later attempts are judged.
+   * The state of the cluster before the first promotion attempt, which later attempts use as their
+   * baseline.
    *
    * @param formerLeader the name of the leader before the promotion
    * @param requestedPrimary the name of the requested primary, or an empty string if the members
    *     will elect a leader
-   * @param responders the ids of the members that responded to the first query
+   * @param responders the IDs of the members that responded to the first query
    */
   record Plan(String formerLeader, String requestedPrimary, Set<String> responders) {}
 
@@ -96,10 +97,11 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Plans the first attempt. No member has been sealed yet, so any obstacle rejects the request.
+   * Plans the first promotion attempt. No member's log has been frozen yet, so any obstacle simply
+   * causes the request to be rejected.
    *
    * @param states the members' states after the target has had time to catch up
-   * @param responders the ids of the members that responded to the first query
+   * @param responders the IDs of the members that responded to the first query
    */
   Plan plan(MemberStates states, String target, boolean elected, Set<String> responders) {
     if (!states.byId().keySet().containsAll(responders)) {
@@ -108,7 +110,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
               .formatted(states.name(target)));
     }
     checkMembers(states, elected);
-    // A member that was left sealed can return to service only in a new epoch.
+    // A member whose log was left frozen by an earlier promotion can return to service only in a
+    // new epoch.
     if (isComplete(states, target, elected) && !states.isAnySealed()) {
       throw RequestException.refused(
           elected
@@ -136,12 +139,12 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Decides how to continue after an attempt. Members may be sealed by now, so a target that is no
-   * longer suitable is replaced rather than rejected.
+   * Decides how to continue after a promotion attempt. The members' logs may be frozen by now, so
+   * if the target is no longer suitable, another member is promoted instead of failing the request.
    *
    * @param last the attempt that has just been made
-   * @param unsealedReason the reason why the last epoch was started without sealing the target, if
-   *     it was
+   * @param unsealedReason the reason why the target did not freeze its log before the last epoch
+   *     started, or empty if it did
    */
   Step nextStep(
       Plan plan,
@@ -231,8 +234,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Returns why the target cannot be promoted, if there is a reason. A plan ignores replication
-   * lag, because the target usually catches up before the actual promotion.
+   * Returns the reason why the target cannot be promoted, or empty if it can. A dry run ignores
+   * replication lag, because the target usually catches up before the actual promotion.
    */
   private static Optional<String> rejectionReason(
       MemberStates states, String target, boolean isPlan) {
@@ -240,11 +243,14 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
         .or(() -> isPlan ? Optional.empty() : lagReason(states, target));
   }
 
-  /** Returns why the target cannot accept writes, if it cannot and another member can. */
+  /**
+   * Returns the reason why the member to promote cannot accept writes. Returns empty if it can, or
+   * if no other member can either.
+   */
   private static Optional<String> unfitReason(MemberStates states, String target) {
     return Optional.ofNullable(states.byId().get(target))
         .filter(successor -> !successor.getIneligibleReason().isEmpty())
-        .filter(successor -> !target.equals(states.leader())) // may be the only option left
+        .filter(successor -> !target.equals(states.leader())) // the leader may be the only option
         .filter(
             successor ->
                 states.byId().values().stream()
@@ -256,8 +262,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Returns why replacing a running primary with the target would interrupt writes for too long, if
-   * it would.
+   * Returns a reason to reject the switchover if replacing the running primary with the target
+   * would interrupt writes for too long, and empty otherwise.
    */
   private static Optional<String> lagReason(MemberStates states, String target) {
     if (states.acceptsWrites(states.leader()) && !states.byId().containsKey(target)) {

@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the requests of a promotion to the members: query state, seal, and enter the new epoch.
- * Runs on the coordinator, which may be any node and may safely crash after any request. Methods
- * block unless they return a future.
+ * Sends the requests of a promotion to the members: query state, seal (promise a ballot and freeze
+ * the log), and enter the new epoch. Runs on the coordinator, which may be any node and may safely
+ * crash after any request. Methods block unless they return a future.
  */
 final class PromotionRpc {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionRpc.class);
@@ -42,8 +42,8 @@ final class PromotionRpc {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The timeout for a seal request, during which members close their group and a primary finishes
-   * in-flight writes.
+   * The timeout for a request to freeze a member's log. To serve it, the member closes its Raft
+   * group, and a primary first finishes its in-flight writes.
    */
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(20);
 
@@ -65,8 +65,9 @@ final class PromotionRpc {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
   /**
-   * The interval for polling all members. It is longer because a member that has not entered the
-   * epoch must open its state store to respond.
+   * The interval for polling all members while a new epoch starts. It is longer than the interval
+   * for polling only the new primary, because a member that has not entered the epoch must open its
+   * state store to respond.
    */
   private static final Duration POLL_ALL_INTERVAL = Duration.ofMillis(100);
 
@@ -92,8 +93,9 @@ final class PromotionRpc {
   }
 
   /**
-   * Queries all members with a longer timeout. A member that has just started must read all of its
-   * unapplied log entries before it can respond.
+   * Queries the state of all members with a longer timeout than {@link #queryStates}. This allows
+   * for a member that has just started, which must read all of its unapplied log entries before it
+   * can respond.
    */
   MemberStates queryStatesWithLongTimeout() {
     return queryStates(BUSY_TIMEOUT, BUSY_TIMEOUT);
@@ -140,10 +142,7 @@ final class PromotionRpc {
     acceptor.group().peers().forEach(member -> transport.redial(member.grpc()));
   }
 
-  /**
-   * Sends the query, which may be a brief one, to all other members of the group and returns their
-   * replies.
-   */
+  /** Sends the state query to all other members of the group and returns their replies. */
   Collection<PromotionStepReply> queryOthers(GroupSpec group, QueryState query) {
     return send(group, Set.of(self.id()), request(query), QUERY_TIMEOUT).values();
   }
@@ -171,12 +170,12 @@ final class PromotionRpc {
   }
 
   /**
-   * Seals the members and returns their states. The leader is sealed first, so that its last writes
-   * reach the target. If sealing the leader fails, the other members are sealed only if they form a
-   * quorum without it.
+   * Seals the members (has them promise the ballot and freeze their logs) and returns their states.
+   * The leader is sealed first, so that its last writes reach the target. If sealing the leader
+   * fails, the other members are sealed only if they form a quorum without it.
    *
-   * @throws RequestException if the leader rejects the seal and the other members are not a quorum;
-   *     no member is sealed in that case
+   * @throws RequestException if the leader rejects the request and the other members are not a
+   *     quorum; no member is sealed in that case
    */
   MemberStates seal(MemberStates before, Ballot ballot, String target, boolean elected) {
     Seal.Builder seal = Seal.newBuilder();
@@ -218,8 +217,8 @@ final class PromotionRpc {
 
   /**
    * Returns whether the primary and its successor alone form a quorum. The successor then needs no
-   * seal request: starting the epoch seals it, and it rejects that step unless it has the primary's
-   * entire log.
+   * separate request to freeze its log: it does so when it is asked to start the epoch, and it
+   * rejects that request unless it has the primary's entire log.
    */
   private static boolean isQuorumWithSuccessor(MemberStates before, String leader, String target) {
     PromotionStepReply successor = before.byId().get(target);
@@ -344,8 +343,9 @@ final class PromotionRpc {
   }
 
   /**
-   * Probes the member until its reply arrives, and fails the reply if a probe fails. Long timeouts
-   * are meant for a member that is working; writes must not wait that long for a frozen one.
+   * Probes the member for liveness until its reply arrives, and fails the reply if a probe fails.
+   * Promotion requests have long timeouts to allow for slow steps, but writes must not stay
+   * unavailable that long because of a hung member.
    */
   private void failIfUnresponsive(
       GroupSpec.Member member, CompletableFuture<PromotionStepReply> reply) {

@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores this node's writes that the cluster has rolled back. Each rollback is a set of files named
- * after the epoch, of which the description file is written last. Design 042 describes how replay
- * uses them. Thread-safe.
+ * Stores this node's writes that the cluster has rolled back, so that an operator can inspect and
+ * replay them (design record 042). Each rollback is a set of files named after the epoch; its
+ * description file is written last. Thread-safe.
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
@@ -97,7 +97,8 @@ public final class RollbackStore {
       return Optional.empty();
     }
     changed.writeRecords(directory.resolve(name + RECORDS));
-    // If the change log was trimmed up to here, earlier rolled-back changes may have existed.
+    // If the first rolled-back change is also the oldest one left in the change log, earlier
+    // rolled-back changes may have been trimmed.
     boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
         Rollback.newBuilder()
@@ -190,7 +191,10 @@ public final class RollbackStore {
     }
   }
 
-  /** Returns empty for a damaged rollback, so that it does not hide the others. */
+  /**
+   * Reads a rollback's description file. Returns empty if the file is damaged, so that the other
+   * rollbacks can still be listed.
+   */
   private Optional<Rollback> load(Path description) {
     try {
       return Optional.of(withOperations(read(description)));
@@ -267,8 +271,9 @@ public final class RollbackStore {
   }
 
   /**
-   * Returns the file of change headers. Older versions did not write this file, so it is derived
-   * from their other files if necessary. Every record is then assigned the position of the last
+   * Returns the file that lists the log position and affected keys of each rolled-back change.
+   * Older Quorate releases did not write this file, so it is rebuilt from the rollback's other
+   * files if it is missing. In that case every record gets the position of the last rolled-back
    * operation.
    */
   private Path changes(Rollback rollback) throws IOException {
@@ -301,7 +306,10 @@ public final class RollbackStore {
     return file;
   }
 
-  /** Appends by replacing the file, so that a crash cannot leave a partial message. */
+  /**
+   * Appends the changes by atomically replacing the whole file, so that a crash cannot leave a
+   * partially written message.
+   */
   private static void append(Path file, List<ChangeHeader> changes) throws IOException {
     var content = new ByteArrayOutputStream();
     if (Files.exists(file)) {

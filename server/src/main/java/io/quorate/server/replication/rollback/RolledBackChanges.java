@@ -53,8 +53,8 @@ final class RolledBackChanges {
   }
 
   /**
-   * Reads the change log starting at counter {@code from}, and writes the headers of the changes
-   * that may have been committed to a file.
+   * Collects the rolled-back changes from the change log, starting at sequence number {@code from}.
+   * The headers of those that may have been committed are written to the file {@code headers}.
    */
   void collect(long from, Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
@@ -90,14 +90,17 @@ final class RolledBackChanges {
     } else if (change.hasCollection()) {
       String collection = change.getCollection().getCollection().getName();
       collections.add(collection);
-      if (change.getCollection().getDropped()) { // the drop is the last change of its documents
+      if (change.getCollection().getDropped()) { // dropping a collection deletes its documents
         records.replaceAll(
             (name, last) -> name.collection.equals(collection) ? new LastChange(origin, 0) : last);
       }
     }
   }
 
-  /** Returns whether there is nothing to replay and no resolved operation to remember. */
+  /**
+   * Returns whether the rolled-back entries neither changed a key or document nor resolved an
+   * operation whose outcome was unknown to its client.
+   */
   boolean isEmpty() {
     return records.isEmpty() && !hasAbandonments;
   }

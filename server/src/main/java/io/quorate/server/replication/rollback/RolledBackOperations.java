@@ -81,7 +81,7 @@ final class RolledBackOperations implements AutoCloseable {
       return Optional.empty();
     }
     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-      for (long size = 4096; ; size *= 4) { // until the last line fits
+      for (long size = 4096; ; size *= 4) { // read more until the last line is complete
         byte[] end = new byte[Math.toIntExact(Math.min(size, in.length()))];
         in.seek(in.length() - end.length);
         in.readFully(end);

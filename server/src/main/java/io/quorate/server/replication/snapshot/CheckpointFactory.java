@@ -19,7 +19,8 @@ public interface CheckpointFactory {
 
   /**
    * Adds search index files to the checkpoint, so that the receiver does not have to rebuild them.
-   * The files are optional, and older versions ignore them. Unreadable indexes are skipped.
+   * The files are optional, and receivers that run an older Quorate release ignore them. Unreadable
+   * indexes are skipped.
    */
   default List<ManifestFile> addIndexes(Path directory, String member) {
     return List.of();

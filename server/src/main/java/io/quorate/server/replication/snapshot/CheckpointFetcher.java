@@ -223,7 +223,8 @@ public final class CheckpointFetcher implements AutoCloseable {
       result.completeExceptionally(RequestException.unavailable("shutting down"));
     } catch (Throwable e) {
       FatalErrorHandler.current().check(e);
-      // This is the top of the fetch thread, so every failure must be passed to the caller.
+      // No code above this point on the fetch thread handles exceptions, so pass every failure to
+      // the caller's future.
       result.completeExceptionally(e);
     }
   }
@@ -325,8 +326,9 @@ public final class CheckpointFetcher implements AutoCloseable {
       new FileDownload(staging, file, this::onReceived)
           .run(offset -> source.read(address, id, file.name(), offset));
     } catch (CorruptFileException e) {
-      // The first mismatch may come from a partial file that a crash damaged locally. A second one
-      // means that the sender's copy is corrupt, so release it to get a new checkpoint.
+      // A first checksum mismatch may come from a partial download that a local crash damaged. A
+      // second one means that the sender's copy is corrupt, so release that checkpoint to make the
+      // sender create a new one.
       if (id.equals(corruptId)) {
         source.close(address, id);
       }

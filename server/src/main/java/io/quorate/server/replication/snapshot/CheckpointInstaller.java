@@ -9,8 +9,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Replaces the node's state with a staged checkpoint. A single rename switches from the old
- * generation to the new one, so a crash at any step leaves one of them intact:
+ * Replaces the node's state with a downloaded checkpoint. Each copy of the state is in its own
+ * directory, called a generation. A single rename switches from the old generation to the new one,
+ * so a crash at any step leaves one of them intact:
  *
  * <ol>
  *   <li>The new generation is built next to the old one, under a temporary name that is never
@@ -57,8 +58,8 @@ public final class CheckpointInstaller {
   }
 
   /**
-   * Deletes a staged checkpoint that the state has already reached, which happens after a crash
-   * right after an installation. Called at startup.
+   * Deletes a downloaded checkpoint whose log position the local state has already reached. Such a
+   * checkpoint is left behind by a crash right after its installation. Called at startup.
    */
   public static void discardObsolete(CheckpointFetcher fetcher, TermIndex durable)
       throws IOException {

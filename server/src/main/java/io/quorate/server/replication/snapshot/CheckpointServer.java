@@ -34,14 +34,15 @@ public final class CheckpointServer implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 5_000;
 
   /**
-   * The reader ID prefix of backup jobs. One backup at a time may hold a checkpoint, which does not
-   * count toward the limit for members.
+   * The prefix of the ID with which a backup job requests a checkpoint. Only one backup at a time
+   * may hold a checkpoint, and it does not count toward the limit on checkpoints retained for
+   * members.
    */
   private static final String BACKUP_ID_PREFIX = "backup-";
 
   /**
-   * The reader ID prefix of witnesses. A witness identifies itself this way because it knows more
-   * reliably than the member registry that it stores no data.
+   * The prefix of the ID with which a witness (a voter without data) requests a checkpoint. The
+   * sender relies on this prefix to omit the data, because its member registry may be out of date.
    */
   private static final String WITNESS_ID_PREFIX = "witness-";
 
@@ -75,7 +76,10 @@ public final class CheckpointServer implements AutoCloseable {
 
   private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
-  /** Whether the server has been closed. Written while holding both locks. */
+  /**
+   * Whether the server has been closed. Written while holding both the members' and the backups'
+   * lock.
+   */
   private volatile boolean closed;
 
   /**
@@ -183,7 +187,8 @@ public final class CheckpointServer implements AutoCloseable {
       }
       close(checkpoint.manifest.id());
     }
-    // A node downloads one checkpoint at a time, and checkpoints of closed groups are useless.
+    // Delete this node's previous checkpoint, because a node downloads only one at a time. Also
+    // delete the checkpoints of groups that have been closed.
     for (RetainedCheckpoint other : List.copyOf(retained.values())) {
       if (other.nodeId.equals(nodeId) || groups.apply(other.groupId).isEmpty()) {
         close(other.manifest.id());

@@ -5,8 +5,8 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits throughput in bytes per second by delaying each caller until the bytes of earlier callers
- * are within the rate. A rate of 0 means no limit. Thread-safe.
+ * Limits throughput in bytes per second. Each caller is delayed until the bytes of earlier callers
+ * could have been sent at the configured rate. A rate of 0 means no limit. Thread-safe.
  */
 final class RateLimiter {
   private final long bytesPerSecond;

@@ -31,8 +31,9 @@ final class RetainedCheckpoint {
   }
 
   /**
-   * Returns whether the group has not been reopened since this checkpoint was created, and its log
-   * can still continue from the checkpoint.
+   * Returns whether this checkpoint can still be offered. This requires that the Raft group has not
+   * been reopened since the checkpoint was created, and that the log still contains all entries
+   * after it.
    */
   boolean isValidFor(CheckpointServer.Origin current) {
     return origin.equals(current)

@@ -46,8 +46,8 @@ public final class StateCheckpoints implements CheckpointFactory {
   public Contents create(Path directory, String member) throws IOException {
     Checkpoint checkpoint = createCheckpoint.apply(directory, member);
     List<ManifestFile> files = new ArrayList<>();
-    // Send the engine's manifest first, so that the receiver learns early whether it can use the
-    // rest.
+    // Send the storage engine's manifest first, so that the receiver learns early whether it can
+    // use the remaining files.
     files.add(describe(directory.resolve(Checkpoint.MANIFEST)));
     for (Checkpoint.CheckpointFile file : checkpoint.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));

@@ -123,7 +123,10 @@ final class CursorTable implements AutoCloseable {
     return pins.size();
   }
 
-  /** Releases the snapshots that have expired or belong to a state that has been replaced. */
+  /**
+   * Releases the scan snapshots that have expired or were taken before this node's local state was
+   * replaced.
+   */
   void sweep() {
     List<Pin> expiredPins = new ArrayList<>();
     synchronized (this) {
@@ -139,7 +142,7 @@ final class CursorTable implements AutoCloseable {
   private void closeQuietly(Pin pin) {
     try {
       pin.close();
-    } catch (RuntimeException e) { // an exception would cancel the timer
+    } catch (RuntimeException e) { // rethrowing would cancel the periodic task
       LOG.warn("failed to close a pinned scan snapshot", e);
     }
   }
@@ -165,7 +168,7 @@ final class CursorTable implements AutoCloseable {
     private final long generation;
     private final ResponseHeader header;
     private final Object readLock = new Object();
-    private @Nullable View view; // guarded by reading
+    private @Nullable View view; // guarded by readLock
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
     private volatile long lastUsed = nanoTime.getAsLong();
     private volatile boolean continued;

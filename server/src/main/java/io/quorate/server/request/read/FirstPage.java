@@ -43,8 +43,8 @@ abstract class FirstPage<T> implements ReadOperation<ScanSlice, T> {
   }
 
   /**
-   * Reads one page for the {@code Kv.Read} RPC. If the scan is not pinned, the next page is read
-   * from the then-current state and has its own response header.
+   * Reads one page of a scan for the {@code Kv.Read} RPC. If the scan does not pin a snapshot, each
+   * page is read from the latest state and has its own response header.
    */
   static final class OfRead extends FirstPage<ReadReply> {
     private final boolean pinned;

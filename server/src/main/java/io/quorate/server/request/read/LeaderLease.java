@@ -40,15 +40,16 @@ public final class LeaderLease {
   }
 
   /**
-   * Returns the most recent round that confirmed leadership in this term, regardless of its age.
+   * Returns the read index from the last time that a quorum confirmed this node's leadership in the
+   * given term, even if the lease has since expired.
    */
   synchronized Optional<ReadPoint> lastConfirmed(long term) {
     return last == null || last.term() != term ? Optional.empty() : Optional.of(last);
   }
 
   /**
-   * Returns the confirmation round that backs the lease in this term, or empty if the lease is not
-   * currently held.
+   * Returns the read index from the quorum confirmation that established the leader lease in the
+   * given term, or empty if the lease is not currently held.
    */
   synchronized Optional<ReadPoint> held(long term) {
     return lastConfirmed(term)
@@ -65,8 +66,8 @@ public final class LeaderLease {
   }
 
   /**
-   * Lifts the suspension after a leadership transfer has completed or been aborted. Only rounds
-   * that start after this call can renew the lease.
+   * Lifts the suspension of the leader lease after a leadership transfer has completed or been
+   * aborted. Only a leadership confirmation that starts after this call can renew the lease.
    */
   public synchronized void resume() {
     suspended = false;

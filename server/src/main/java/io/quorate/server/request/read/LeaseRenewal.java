@@ -35,8 +35,9 @@ final class LeaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Runs one confirmation round and schedules the next. Renewal also stops if the round fails, for
-   * example because this node is no longer the leader; the next lease read restarts it.
+   * Renews the leader lease by confirming leadership with a quorum, and schedules the next renewal.
+   * Renewal stops if no read has used the lease recently or if the confirmation fails, for example
+   * after a leader change. The next lease read restarts it.
    */
   private void renew() {
     if (closed || System.nanoTime() - lastUsedNanos > IDLE_TIMEOUT_NANOS) {

@@ -13,7 +13,8 @@ import java.nio.charset.StandardCharsets;
  *
  * @param pin the random ID of the pinned snapshot; 0 means that the next page is read from the
  *     current state
- * @param generation the generation of the node's state when the snapshot was pinned
+ * @param generation the node's state generation when the snapshot was pinned; it changes whenever
+ *     the local state is replaced
  * @param node the peer ID of the node that holds the snapshot, or empty if nothing is pinned
  * @param range the hash of the scanned range
  * @param resume the first key of the next page
@@ -21,7 +22,10 @@ import java.nio.charset.StandardCharsets;
 record PageToken(long pin, long generation, String node, long range, Bytes resume) {
   private static final byte VERSION = 2;
 
-  /** The token version of releases up to 0.1.0, whose range hash did not identify the cluster. */
+  /**
+   * The page token format used by releases up to 0.1.0, in which the hash of the scanned range did
+   * not include the cluster ID.
+   */
   private static final byte OLD_VERSION = 1;
 
   static PageToken unpinned(ScanRange range, Bytes resume) {
@@ -47,7 +51,7 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
       ByteBuffer buffer = wire.asReadOnlyByteBuffer();
       byte version = buffer.get();
       if (version == OLD_VERSION) {
-        throw CursorTable.expired("the page token was issued by an older version of this node");
+        throw CursorTable.expired("the page token was issued by an older version of Quorate");
       }
       if (version != VERSION) {
         throw RequestException.invalid("the page token has an unknown format");

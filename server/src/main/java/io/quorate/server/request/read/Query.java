@@ -89,7 +89,8 @@ sealed interface Query {
   }
 
   /**
-   * Converts a record for a reply, and reserves the memory that it holds until the reply is sent.
+   * Converts a stored key-value pair to the result of a get, and reserves memory for it until the
+   * reply is sent.
    */
   static GetResult result(Optional<KeyValue> found, RequestMemory.Reservation memory) {
     found.ifPresent(record -> memory.grow(record.key().size() + record.value().size()));

@@ -31,7 +31,8 @@ final class ReadBarrier {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(1);
 
   /**
-   * The most recent read point that this node has obtained, and the state generation at that time.
+   * The most recent read index that this node has obtained, with the state generation at that time.
+   * The generation changes whenever the local state is replaced.
    */
   private record CachedReadPoint(ReadPoint point, long generation) {}
 
@@ -45,7 +46,10 @@ final class ReadBarrier {
   /** Whether reads are rejected because this node started empty and has not caught up yet. */
   private volatile boolean readsBlocked;
 
-  /** The current catch-up attempt. Accessed only by the thread that calls {@link #catchUp}. */
+  /**
+   * The current attempt of a node that started empty to catch up with the commit index. Accessed
+   * only by the thread that calls {@link #catchUp}.
+   */
   private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(null);
 
   ReadBarrier(
@@ -161,9 +165,9 @@ final class ReadBarrier {
   }
 
   /**
-   * Obtains the condition for a bounded-staleness read. Uses the cached read point if it is recent
-   * enough, and otherwise the leader's latest one. In strict mode, requests a new read point, which
-   * makes the read linearizable.
+   * Obtains the read index that a bounded-staleness read must wait for. Uses the cached index if it
+   * is recent enough, and otherwise the one that the leader confirmed most recently. If {@code
+   * strict} is set, requests a newly confirmed index, which makes the read linearizable.
    */
   private CompletableFuture<ReadCondition> bounded(
       int maxStalenessMs, Deadline deadline, boolean strict) {
@@ -224,7 +228,8 @@ final class ReadBarrier {
               .formatted(GroupIdCodec.text(token.getGroup()), consensus.groupId()));
     }
     if (token.getIndex() > state.applied().index()) {
-      // Fail immediately if the token's write was lost, instead of waiting for its index.
+      // If the write that the client's consistency token refers to was lost, fail immediately
+      // instead of waiting for its log index.
       try (View view = state.view()) {
         checkInHistory(token, view);
       }
@@ -286,7 +291,8 @@ final class ReadBarrier {
   private ReadPoint updateCache(ReadPoint point) {
     CachedReadPoint before = cached;
     long generation = state.generation();
-    // A race may leave the older of two read points cached, which is still a valid bound.
+    // Concurrent updates may leave the older of two read indexes in the cache. This is safe,
+    // because the older one still gives a valid staleness bound.
     if (before == null
         || before.generation != generation
         || point.asOfNanos() - before.point.asOfNanos() > 0) {

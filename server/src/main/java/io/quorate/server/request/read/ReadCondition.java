@@ -11,7 +11,8 @@ sealed interface ReadCondition {
   long index();
 
   /**
-   * Returns the name of the read method, as reported in the response header's {@code method} field.
+   * Returns the name of the mechanism that guarantees the read's consistency, as reported in the
+   * response header's {@code method} field.
    */
   String method();
 
@@ -19,7 +20,8 @@ sealed interface ReadCondition {
   record Local() implements ReadCondition {
     @Override
     public long index() {
-      return -1; // a new node has not even applied index 0
+      // Return -1 rather than 0, because a new node has not applied index 0 yet.
+      return -1;
     }
 
     @Override
@@ -73,7 +75,8 @@ sealed interface ReadCondition {
   }
 
   /**
-   * Requires a read point that is at most {@code maxStalenessMs} old once the view has been read.
+   * Requires a read index that the leader confirmed at most {@code maxStalenessMs} before the read
+   * finishes.
    */
   record Bounded(ReadPoint point, long maxStalenessMs) implements ReadCondition {
     @Override

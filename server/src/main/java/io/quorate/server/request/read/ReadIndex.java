@@ -71,17 +71,19 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Returns a read point confirmed by a round that starts after this call. The future fails with
-   * {@code NOT_LEADER} if this node is not the leader, and with {@code UNAVAILABLE} if the leader
-   * is not ready or no majority responds within an election timeout.
+   * Returns a read index after a quorum has confirmed leadership in a round of requests that starts
+   * after this call. The future fails with {@code NOT_LEADER} if this node is not the leader, and
+   * with {@code UNAVAILABLE} if the leader is not ready or no majority responds within an election
+   * timeout.
    */
   CompletableFuture<ReadPoint> confirm() {
     return rounds.join();
   }
 
   /**
-   * Returns a read point backed by the leader lease, provided that the lease is held after the
-   * commit index has been read. Otherwise runs a confirmation round.
+   * Returns the commit index as a read index without contacting other nodes, provided that the
+   * leader lease is still held after the index has been read. Otherwise confirms leadership with a
+   * quorum first.
    */
   CompletableFuture<ReadPoint> leased() {
     renewal.markUsed();
@@ -100,8 +102,8 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Returns the latest read point of this term if it is less than an election timeout old.
-   * Otherwise runs a confirmation round.
+   * Returns the most recently confirmed read index of this term if it is less than an election
+   * timeout old. Otherwise confirms leadership with a quorum to obtain a new one.
    */
   CompletableFuture<ReadPoint> recent() {
     renewal.markUsed();
@@ -176,8 +178,8 @@ public final class ReadIndex implements AutoCloseable {
   private final class Round {
     final CompletableFuture<ReadPoint> outcome = new CompletableFuture<>();
     private final ReadPoint point;
-    private final Membership membership; // when the round started
-    private final Optional<ReplicaSet> replicas; // when the round started
+    private final Membership membership; // as of the start of this round
+    private final Optional<ReplicaSet> replicas; // as of the start of this round
     private final Set<String> confirmed = new HashSet<>(); // guarded by this
     private final Set<String> candidates; // guarded by this
 

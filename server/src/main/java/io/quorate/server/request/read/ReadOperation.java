@@ -3,10 +3,11 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.ResponseHeader;
 
 /**
- * A read that is split into two steps, so that its {@link ReadCondition} can be rechecked between
- * them. The read may be retried on another view.
+ * A read in two steps: reading the data from a snapshot, and building the reply. Its consistency
+ * condition ({@link ReadCondition}) is rechecked between the steps, and the read may be retried on
+ * another snapshot.
  *
- * @param <B> the type of the data that is read from the view
+ * @param <B> the type of the data that is read from the snapshot
  * @param <T> the type of the reply
  */
 interface ReadOperation<B, T> {

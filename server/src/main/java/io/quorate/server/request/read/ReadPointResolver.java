@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Obtains a read point from the current leader, whether local or remote, and retries across leader
+ * Obtains a read index from the current leader, whether local or remote, and retries across leader
  * changes until the deadline.
  */
 final class ReadPointResolver {
@@ -38,7 +38,7 @@ final class ReadPointResolver {
   }
 
   /**
-   * Obtains a read point, retrying while no leader is available. The future fails with {@code
+   * Obtains a read index, retrying while no leader is available. The future fails with {@code
    * UNAVAILABLE} if there is still no leader shortly before the deadline, and with {@code TIMEOUT}
    * if a request is still in flight at the deadline.
    *
@@ -81,8 +81,8 @@ final class ReadPointResolver {
           if (!isRetryable(cause)) {
             result.completeExceptionally(cause);
           } else if (deadline.remaining().compareTo(RETRY_DELAY.multipliedBy(2)) <= 0) {
-            // Fail now with the cause, because another attempt would probably end in a generic
-            // timeout.
+            // The deadline is near, so report the last error now. Another attempt would probably
+            // end in a timeout that hides the cause.
             result.completeExceptionally(noLeader(cause.getMessage()));
           } else if (!result.isDone()) {
             NodeThreads.watch(

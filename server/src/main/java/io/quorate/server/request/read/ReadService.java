@@ -51,8 +51,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private static final Duration MEMORY_RETRY = Duration.ofMillis(100);
 
   /**
-   * The minimum remaining time for a read to keep waiting for memory. With less, the read is
-   * rejected, so that the caller sees the cause instead of a timeout.
+   * The minimum time that must remain before a read's deadline for it to keep waiting for memory.
+   * With less time left, the read fails with {@code OVERLOADED} rather than with an uninformative
+   * timeout.
    */
   private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(1);
 
@@ -302,7 +303,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
       boolean strict) {
     long generation = state.generation();
     try (ViewHandle handle = new ViewHandle(state.view(), generation)) {
-      // A reopened state can be behind the index that it had reached, and must catch up again.
+      // If the local state was reopened after the read waited for it, its applied index may have
+      // gone back. In that case, wait for it to catch up again.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {
         return delay(call.deadline(), STATE_RETRY)
             .thenCompose(_ -> serve(options, call, operation, strict));

@@ -46,9 +46,10 @@ final class RemoteReadIndex {
   }
 
   /**
-   * Returns a read point from a request that is sent to the leader after this call. Its timestamp
-   * is the send time minus the age that the leader reports, so its age is never underestimated. The
-   * future fails with {@code UNAVAILABLE} if no leader is known or the leader does not respond.
+   * Returns a read index from a request that is sent to the leader after this call. The result's
+   * timestamp is the send time minus the age of the index as reported by the leader, so staleness
+   * is never underestimated. The future fails with {@code UNAVAILABLE} if no leader is known or the
+   * leader does not respond.
    *
    * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
@@ -61,12 +62,13 @@ final class RemoteReadIndex {
     if (leadership.leader().isEmpty() || leadership.leader().equals(consensus.self())) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable(
-              UnreachablePrimary.advice(consensus).orElse("this node knows no leader")));
+              UnreachablePrimary.advice(consensus).orElse("no leader is known to this node")));
     }
     var pending = new PendingRequest(leadership.leader(), new CompletableFuture<>());
     inFlight.add(pending);
     var request = ReadIndexRequest.newBuilder().setConsistency(level);
-    // The leader may have to finish a round in flight before it starts one for this request.
+    // Allow several election timeouts, because the leader may have to finish one leadership
+    // confirmation before it starts another for this request.
     Deadline deadline = Deadline.after(consensus.minElectionTimeout().multipliedBy(3));
     long sent = nanoTime.getAsLong();
     NodeThreads.whenDone(

@@ -29,8 +29,8 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   static final int MAX_PAGE_BYTES = 4 << 20;
 
   /**
-   * Limits the heap usage of a page of small records, whose object overhead far exceeds their
-   * encoded size.
+   * The maximum number of records in a scan page. It bounds heap usage when records are small,
+   * because their Java objects are then far larger than their encoded size.
    */
   static final int MAX_PAGE_RECORDS = 32_768;
 

@@ -8,8 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams a key range from one pinned snapshot. Each page carries an unpinned page token, with
- * which a client whose stream broke can continue the scan on the then-current state.
+ * Streams a key range from one pinned snapshot. Each page carries a continuation token that does
+ * not depend on the snapshot, so a client whose stream breaks can resume the scan on the latest
+ * data.
  */
 final class StreamedScan implements ReadApi.PinnedScan {
   private final ScanRange range;

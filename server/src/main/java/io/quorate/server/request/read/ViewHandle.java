@@ -21,8 +21,9 @@ final class ViewHandle implements AutoCloseable {
   }
 
   /**
-   * Returns the state generation as read just before the view was opened. A concurrent state
-   * replacement can therefore make a valid view look outdated, but never the reverse.
+   * Returns the state generation, which changes whenever the local state is replaced. The value was
+   * read just before the view was opened, so a concurrent replacement can make a valid view look
+   * outdated, but never the reverse.
    */
   long generation() {
     return generation;

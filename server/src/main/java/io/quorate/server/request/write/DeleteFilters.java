@@ -16,7 +16,10 @@ import io.quorate.server.api.RequestException;
 final class DeleteFilters {
   private DeleteFilters() {}
 
-  /** Throws {@link RequestException} if the command contains such a delete. */
+  /**
+   * Throws {@link RequestException} if the command contains a delete whose filter has an empty list
+   * or object that can make it match every document.
+   */
   static void check(Command command) {
     if (command instanceof KvOperation.Transaction transaction) {
       transaction.then().forEach(DeleteFilters::checkStep);
@@ -38,7 +41,10 @@ final class DeleteFilters {
     }
   }
 
-  /** Returns whether the filter's empty parts force this result for every document. */
+  /**
+   * Returns whether empty lists or objects in the filter make it evaluate to {@code result} for
+   * every document.
+   */
   private static boolean isAlways(boolean result, Filter filter) {
     return switch (filter) {
       case Filter.And(var parts) ->

@@ -28,18 +28,18 @@ public final class EarlyAckPolicy {
   private final SessionLookup sessions;
 
   /**
-   * The entries in flight, oldest first. A failed entry may still be in the log, so it is kept
-   * until a later entry is applied.
+   * The log entries that were proposed but not yet applied, oldest first. An entry whose proposal
+   * failed may still be in the log, so it stays in this list until a later entry is applied.
    */
   private final List<InFlightEntry> inFlight = new ArrayList<>();
 
   /**
-   * The highest timestamp of any entry in this term. The maximum is needed because a leader that is
-   * not ready stamps entries with an earlier time.
+   * The highest timestamp of any log entry in this term. This is not always the last entry's
+   * timestamp, because a new leader that is not ready yet stamps its entries with an earlier time.
    */
   private long timeMs;
 
-  /** Looks up the remaining capacity of a session in the applied state. */
+  /** Looks up how many more puts a client session can accept, according to the applied state. */
   public interface SessionLookup {
     SessionCapacity of(long sessionId, long timeMs);
   }
@@ -87,11 +87,12 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * Resets the policy for a new term, and returns whether early acknowledgment is enabled. Called
-   * once the leader has applied all entries of earlier terms.
+   * Resets the policy for a new term, and returns whether puts may be acknowledged before they are
+   * committed. Called once the leader has applied all entries of earlier terms.
    *
-   * <p>An entry that was stamped earlier may still have been appended in the new term, so no put
-   * with a session qualifies until a later entry has been applied.
+   * <p>An entry that was built before this call may still have been appended in the new term
+   * without the policy seeing it. Puts that use a session are therefore not acknowledged early
+   * until a later entry has been applied.
    */
   boolean beginTerm() {
     InFlightEntry unseen = new InFlightEntry(() -> false);
@@ -103,13 +104,15 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * Returns the positions of the entry's commands that may be acknowledged early. Must be called
-   * for every entry since {@link #beginTerm}, in order.
+   * Returns the positions of the commands in the entry that may be acknowledged before it is
+   * committed. Must be called for every entry since {@link #beginTerm}, in order.
    *
-   * @param applied returns whether this entry is known to have been applied
+   * @param applied a check of whether this entry is known to have been applied
    */
   BitSet eligibleCommands(Entry entry, BooleanSupplier applied) {
-    removeApplied(); // first, so the session lookups include those entries
+    // Drop the applied entries before looking up sessions, so that the lookups reflect those
+    // entries.
+    removeApplied();
     timeMs = Math.max(timeMs, entry.timeMs());
     InFlightEntry current = new InFlightEntry(applied);
     int commandsInFlight = inFlight.stream().mapToInt(earlier -> earlier.commands).sum();

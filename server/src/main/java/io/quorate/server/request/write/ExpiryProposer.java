@@ -63,8 +63,8 @@ public final class ExpiryProposer implements AutoCloseable {
   }
 
   /**
-   * Proposes the command if it is due, then sleeps for as long as the proposal took to leave room
-   * for client writes. Returns whether the command was proposed.
+   * Proposes the cleanup command if it is due, and returns whether it was proposed. After a
+   * proposal, sleeps for as long as the proposal took, to leave capacity for client writes.
    */
   private boolean proposeIfDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
     if (!replicator.leadership().ready() || !state.query(isDue).orElse(false)) {

@@ -117,7 +117,10 @@ public final class Proposer implements AutoCloseable {
    */
   private final Queue<Item> priorityQueue = new ConcurrentLinkedQueue<>();
 
-  /** The commands that were deferred because their entry's work budget ran out, oldest first. */
+  /**
+   * The commands to propose again, oldest first. The state machine skipped them because their log
+   * entry had reached its limit on work per entry.
+   */
   private final Queue<Item> deferred = new ConcurrentLinkedQueue<>();
 
   /** Wakes the proposer thread when a command is queued or an entry completes. */
@@ -160,9 +163,10 @@ public final class Proposer implements AutoCloseable {
     boolean acceptsTentative;
 
     /**
-     * The maximum number of commands in the entry that retries this command, or 0 if the command
-     * has not been deferred. Without this limit, a backlog of expensive commands would be logged in
-     * full once for each command in it.
+     * The maximum number of commands in the log entry that retries this command after the state
+     * machine deferred it, or 0 if it has not been deferred. Without this limit, every retry would
+     * write the whole backlog of expensive commands to the log again, although only a few of them
+     * can be applied.
      */
     private int retryBatchSize;
 
@@ -222,7 +226,8 @@ public final class Proposer implements AutoCloseable {
     long bytes;
 
     /**
-     * Whether the entry is on the leader's disk and some of its commands were acknowledged early.
+     * Whether the entry is on the leader's disk and some of its commands were acknowledged before
+     * the commit.
      */
     volatile boolean acknowledged;
 
@@ -315,9 +320,9 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Queues commands in order, so that they share one entry if they fit. If they were queued one by
-   * one, the first would be submitted alone while the others are still being decoded, and an entry
-   * costs as much as a hundred commands.
+   * Queues commands in order, so that they share one log entry if they fit. If they were queued one
+   * by one, the first would get an entry of its own while the others are still being decoded. The
+   * fixed overhead of an entry is about the cost of a hundred commands.
    */
   void propose(List<Item> items) {
     List<Item> rejected = items.stream().filter(item -> !enqueue(item)).toList();
@@ -410,8 +415,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Returns whether the leader has taken too long to become ready, measured from the first write
-   * that waited in this term.
+   * Returns whether this newly elected leader has taken too long to become ready. The time is
+   * measured from when the first write of this term started waiting.
    */
   private boolean isOverdue(long term) {
     if (term != readyWaitTerm) {
@@ -486,7 +491,10 @@ public final class Proposer implements AutoCloseable {
         });
   }
 
-  /** Moves the commands that the entry deferred from the batch back into the queue. */
+  /**
+   * Requeues the commands of the batch that the state machine deferred because their log entry had
+   * reached its work limit.
+   */
   private void requeueDeferred(Batch batch, List<AppliedCommand> results) {
     Predicate<Item> isDeferred =
         item -> Result.Rejected.DEFERRED.equals(results.get(item.offset).result());
@@ -497,7 +505,8 @@ public final class Proposer implements AutoCloseable {
     batch.byExecutor.values().forEach(items -> items.removeIf(isDeferred));
     for (Item item : retries) {
       item.retryBatchSize = 2 * Math.max(1, batch.items.size() - retries.size());
-      if (item.transition(State.SUBMITTED, State.WAITING)) { // otherwise it has timed out
+      // The transition fails if the command has already timed out.
+      if (item.transition(State.SUBMITTED, State.WAITING)) {
         queuedBytes.addAndGet(item.bytes);
         deferred.add(item);
       }
@@ -521,7 +530,9 @@ public final class Proposer implements AutoCloseable {
             : consensus.propose(
                 entry,
                 position -> {
-                  if (position.term() == term) { // otherwise the policy missed entries
+                  // If the entry was appended in another term, the early acknowledgment policy may
+                  // have missed earlier entries.
+                  if (position.term() == term) {
                     acknowledge(batch, early, position.index(), term);
                   }
                 });
@@ -545,7 +556,8 @@ public final class Proposer implements AutoCloseable {
     }
     return new Entry(
         batch.version,
-        // A clock from an earlier term may be ahead of what later leaders have logged.
+        // Until this leader is ready, use the last logged time. Its clock was started in an
+        // earlier term and may be ahead of the timestamps that later leaders have logged.
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
         batch.items.stream().map(item -> item.proposed).toList(),
@@ -580,9 +592,8 @@ public final class Proposer implements AutoCloseable {
     if (!item.transition(State.WAITING, State.CANCELED)) {
       return false;
     }
-    if (queue.remove(item)
-        || priorityQueue.remove(item)
-        || deferred.remove(item)) { // otherwise pack() subtracts its size
+    if (queue.remove(item) || priorityQueue.remove(item) || deferred.remove(item)) {
+      // Subtract the size only for a queued command; pack() does so for a dequeued one.
       queuedBytes.addAndGet(-item.bytes);
     }
     return true;

@@ -84,7 +84,10 @@ public final class WriteConcerns {
     return consensus.commitPolicy().defaultConcern();
   }
 
-  /** Returns whether the request's own write concern requires no more than the leader's disk. */
+  /**
+   * Returns whether the write concern specified in the request is satisfied once the leader alone
+   * has persisted the write.
+   */
   static boolean requiresOnlyLeader(WriteRequest write) {
     Concern requested = write.getConcern();
     return !write.hasConcern()
@@ -119,8 +122,8 @@ public final class WriteConcerns {
    * satisfy the write concern.
    */
   public CompletableFuture<List<String>> await(Concern concern, long index, Deadline deadline) {
-    // After a leader change, a write can be applied before it has reached the sync quorum. It must
-    // not be acknowledged until it has.
+    // After a leader change, a write can be applied before it has been replicated to the write
+    // quorum of sync mode. The acknowledgment must still wait for that quorum.
     CommitPolicy policy = consensus.commitPolicy();
     return policy.syncQuorum().members() == 0
         ? awaitConcern(concern, index, deadline)

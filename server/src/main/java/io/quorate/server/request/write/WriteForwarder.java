@@ -205,7 +205,8 @@ public final class WriteForwarder implements WriteApi {
     List<ForwardedWrite> sent = new ArrayList<>(frame.size());
     Deadline last = frame.getFirst().deadline;
     for (ForwardedWrite write : frame) {
-      write.sent = true; // set first: a concurrent timeout reads this flag
+      // Set the flag before sending, because a concurrent timeout uses it to determine the outcome.
+      write.sent = true;
       if (!write.reply.isDone()) {
         sent.add(write);
         last = last.orLater(write.deadline);

@@ -39,8 +39,8 @@ public final class WriteService implements WriteApi {
   private final Supplier<Optional<WriteRejection>> rejection;
 
   /**
-   * Creates a service that never rejects writes because of the leader's condition, such as full
-   * disks.
+   * Creates a service without an admission check, so writes are never rejected for reasons such as
+   * full disks.
    */
   public WriteService(
       Consensus consensus,
@@ -64,9 +64,10 @@ public final class WriteService implements WriteApi {
   /**
    * Creates a service.
    *
-   * @param forwarder handles writes while this node is not the leader
-   * @param memberVersionsKnown supplies a future that completes once the members' log entry
-   *     versions are known; older members would derive a new session's ID from the log
+   * @param forwarder the handler for writes while this node is not the leader
+   * @param memberVersionsKnown supplies a future that completes once it is known which log entry
+   *     format each member supports; this matters because members that run an older release derive
+   *     session IDs from the log
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
    *     per batch
    */
@@ -130,8 +131,8 @@ public final class WriteService implements WriteApi {
   }
 
   /**
-   * Returns whether the command can be proposed only after the log entry version that all members
-   * support is known.
+   * Returns whether the command must wait until the leader knows which log entry format all members
+   * support.
    */
   private static boolean dependsOnVersion(Command command) {
     return command instanceof SessionOperation.Open || command.minEntryVersion() > 1;

@@ -42,7 +42,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private static final String HALTED = "HALTED";
 
   /**
-   * The free space that startup needs for its own writes. With less, the ballast file is deleted.
+   * The free space that a node needs in order to start. If less is available, the ballast file
+   * (reserved space) is deleted.
    */
   private static final long MIN_STARTUP_BYTES = 1 << 20;
 
@@ -92,7 +93,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         if (Files.getFileStore(root).getUsableSpace() < MIN_STARTUP_BYTES) {
-          Files.deleteIfExists(root.resolve("ballast")); // reserved for this case
+          // The ballast file reserves space so that the node can still start on a full disk.
+          Files.deleteIfExists(root.resolve("ballast"));
         }
         return new DataDirectory(root, lock, loadOrCreateIdentity(root, cluster, name)).prepare();
       } catch (IOException | RuntimeException e) {
@@ -132,9 +134,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Restores an identity and its log that an earlier version moved aside as damaged, because that
-   * log may be the last copy. Does nothing if the replacement identity has already joined a
-   * cluster.
+   * Restores a node identity and its log that an earlier Quorate version moved aside as damaged,
+   * because that log may be the last copy. Does nothing if the replacement identity has already
+   * joined a cluster.
    */
   private static NodeRecord restorePreviousIdentity(Path root, NodeRecord stored)
       throws IOException {
@@ -231,7 +233,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       return Optional.empty();
     }
     GroupDirectory group = groupDirectory(root, entered.groupId());
-    // Earlier versions marked a log to be discarded. It is now verified and repaired instead.
+    // Earlier Quorate versions used this marker file to have a damaged log discarded. The log is
+    // now verified and repaired instead.
     DurableFiles.delete(group.damagedMarker());
     return Files.exists(group.raftMeta()) || group.hasSegments()
         ? Optional.empty()
@@ -256,7 +259,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
     if (enteredGroup().isEmpty()) {
       List<Path> directories = List.of(groups(), root.resolve("raft"), root.resolve("state"));
-      if (directories.stream().anyMatch(DataDirectory::holdsData)) { // copied in by an operator
+      // This node has never joined a group, so any data here was copied in by an operator.
+      if (directories.stream().anyMatch(DataDirectory::holdsData)) {
         moveAside(root, OldIdentities.of(root, nodeId()));
       }
       for (Path directory : directories) {
@@ -265,8 +269,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
     DurableFiles.createDirectories(groups());
     OldIdentities.prune(root);
-    // A killed process may have recorded a ballot promise in node.json without an fsync of the
-    // directory after the rename.
+    // A previous process may have been killed after replacing node.json but before fsyncing the
+    // directory. Fsync now, so that a ballot promised in that file is durable.
     DurableFiles.sync(root);
     return this;
   }
@@ -301,7 +305,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     } catch (IOException e) {
       throw new StartupException("cannot read " + file + ": " + e, e);
     }
-    // Older versions did not write this file, so compare with the peers recorded in node.json.
+    // Older Quorate versions did not write the members file, so compare with the peers recorded in
+    // node.json instead.
     GroupSpec entered = record.formed();
     String ownName = record.name();
     return entered != null
@@ -358,7 +363,10 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  /** Returns the file that exists from {@code on_promotion} until {@code on_demotion} has run. */
+  /**
+   * Returns the marker file that is created when the {@code on_promotion} hook runs and deleted
+   * once the {@code on_demotion} hook has run.
+   */
   public Path promotedMarker() {
     return root.resolve("promoted");
   }
@@ -473,8 +481,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Returns whether the log still belongs to an earlier epoch. The term in {@code raft-meta}
-   * decides this, because a migration updates it last.
+   * Returns whether the log has yet to be migrated from an earlier epoch. The term in {@code
+   * raft-meta} shows this, because updating it is the last step of a migration.
    */
   private static boolean logPrecedesEpoch(GroupSpec epoch, GroupDirectory directory) {
     Properties vote = new Properties();

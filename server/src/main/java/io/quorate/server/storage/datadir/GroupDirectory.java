@@ -99,7 +99,8 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Returns the marker file that earlier versions created for a log that they considered damaged.
+   * Returns the marker file that earlier Quorate versions created when they considered the Raft log
+   * damaged.
    */
   Path damagedMarker() {
     return root.resolve("DAMAGED");

@@ -56,7 +56,8 @@ final class Ballast {
         for (long remaining = sizeBytes; remaining > 0; remaining -= block.length) {
           int length = (int) Math.min(remaining, block.length);
           DurableFiles.writeFully(channel, ByteBuffer.wrap(block, 0, length));
-          channel.force(true); // per block, to keep log fsyncs fast
+          // Fsync each block, because one large fsync at the end would delay those of the Raft log.
+          channel.force(true);
         }
       }
       Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);

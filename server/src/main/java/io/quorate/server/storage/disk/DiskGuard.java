@@ -12,23 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors the free space on the data disk and manages the ballast file. Free space is evaluated as
- * if the ballast existed, so that releasing it is not mistaken for recovery: the disk stays {@code
- * FULL} until the ballast fits again. A daemon thread polls every {@link
- * DiskSpaceConfig#pollInterval}.
+ * Monitors the free space on the data disk and manages the ballast, a file that reserves space and
+ * is deleted when the disk fills up. Free space is evaluated as if the ballast existed, so that
+ * deleting it is not mistaken for recovery: the disk stays {@code FULL} until the ballast fits
+ * again. A daemon thread polls every {@link DiskSpaceConfig#pollInterval}.
  */
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
 
   /**
-   * The minimum free bytes for a retry on a full disk. Opening the log and state would use up less
-   * than this immediately.
+   * The free space required before an operation is retried on a full disk. With less, reopening the
+   * log and the state machine would immediately fill the disk again.
    */
   private static final long MIN_RESERVE_BYTES = 4 << 20;
 
   /**
-   * The delay before the ballast is created, so that it does not compete with startup for CPU and
-   * I/O.
+   * The delay before the ballast file (reserved space) is written, so that writing it does not
+   * compete with startup for CPU and I/O.
    */
   private static final Duration BALLAST_DELAY = Duration.ofSeconds(5);
 
@@ -58,12 +58,16 @@ public final class DiskGuard implements AutoCloseable {
   @GuardedBy("this")
   private boolean released;
 
-  /** Whether polling creates the ballast file when it is missing and there is enough space. */
+  /**
+   * Whether the polling thread creates the ballast file (reserved space) when it is missing and
+   * there is room for it.
+   */
   @GuardedBy("this")
   private boolean ballastEnabled;
 
   /**
-   * Checks the free space once and starts polling. The ballast file is created a few seconds later.
+   * Checks the free space once and starts polling. The ballast file, which reserves space for when
+   * the disk fills up, is created a few seconds later.
    */
   public DiskGuard(Path dataDir, DiskSpaceConfig config, Listener listener) throws IOException {
     this(dataDir, config, UsableSpace.of(Files.createDirectories(dataDir)), listener);
@@ -99,7 +103,8 @@ public final class DiskGuard implements AutoCloseable {
 
   /**
    * Returns whether an operation that failed with "no space left" may be retried: either the disk
-   * is no longer {@code FULL}, or enough of the space released by the ballast is still free.
+   * is no longer {@code FULL}, or enough of the space freed by deleting the ballast file (reserved
+   * space) remains.
    */
   public boolean hasReserve() {
     return space != DiskSpace.FULL
@@ -107,9 +112,9 @@ public final class DiskGuard implements AutoCloseable {
   }
 
   /**
-   * Deletes the ballast and marks the disk {@code FULL} until the ballast fits again. Call this
-   * when notified of {@code FULL}, or when a write fails with "no space left on device" before the
-   * next poll.
+   * Frees the reserved space by deleting the ballast file, and marks the disk {@code FULL} until
+   * there is room to recreate that file. Call this when notified of {@code FULL}, or when a write
+   * fails with "no space left on device" before the next poll.
    */
   public synchronized void release() {
     try {
@@ -146,7 +151,7 @@ public final class DiskGuard implements AutoCloseable {
       released = false;
       return next;
     } catch (IOException e) {
-      LOG.debug("the ballast does not fit yet", e);
+      LOG.debug("not enough free space to create the ballast file yet", e);
       return released ? DiskSpace.FULL : next;
     }
   }
@@ -173,7 +178,7 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Stops polling. The ballast file is kept for the next startup. */
+  /** Stops polling. The ballast file (reserved space) is kept for the next startup. */
   @Override
   public void close() {
     scheduler.shutdownNow();

@@ -47,7 +47,10 @@ public final class OpenFiles {
     CLIENT(4),
     NODE(8);
 
-    /** The divisor of the descriptor limit that gives the number of descriptors to keep free. */
+    /**
+     * Determines how many file descriptors must stay free for such a connection to be accepted: the
+     * process's limit divided by this value.
+     */
     private final int reserveDivisor;
 
     Caller(int reserveDivisor) {

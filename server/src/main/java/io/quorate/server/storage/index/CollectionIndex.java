@@ -70,7 +70,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private static final long QUIET_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
   private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** The minimum interval between commits that only advance the position of an unchanged index. */
+  /**
+   * The minimum interval between Lucene commits that only record a newer log position, when the
+   * indexed content has not changed.
+   */
   private static final long POSITION_COMMIT_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final Path directory;
@@ -83,17 +86,21 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private DirectoryReader reader;
 
   /**
-   * The position of the state that the index reflects, except for the keys in {@link
+   * The version of the state machine's data that the index reflects, except for the keys in {@link
    * #unrefreshedKeys}.
    */
   IndexPosition position;
 
   /**
-   * The generation of the state that this index follows, or -1 before the first one is attached.
+   * The generation of the data that this index follows, or -1 before the first call to {@link
+   * #attach}. The generation increases whenever a checkpoint replaces the node's data.
    */
   private long generation = -1;
 
-  /** The counter of the last change read from the change log. Its document may still be pending. */
+  /**
+   * The sequence number of the last record read from the change log. The affected document may not
+   * be indexed yet.
+   */
   private long lastReadChange;
 
   /** Whether the change log was trimmed past changes that this index has not read. */
@@ -174,15 +181,18 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   void compact(DirectoryReader reader) throws IOException {}
 
   /**
-   * Works on improving search quality for up to the given time. Returns true if no work remains.
+   * Performs optional background work that improves search quality, for up to the given time.
+   * Returns true if no such work remains.
    */
   boolean improve(DirectoryReader reader, long nanos) throws IOException {
     return true;
   }
 
   /**
-   * Returns a snapshot usable with a state of the given generation and change count, or null if
-   * there is none. The caller must release the snapshot's reader. Thread-safe.
+   * Returns an index snapshot that is compatible with the caller's view of the data, or null if
+   * there is none. The view is identified by its generation (which changes when a checkpoint
+   * replaces the data) and its change count. The caller must release the snapshot's reader.
+   * Thread-safe.
    */
   final @Nullable IndexSnapshot<C> acquireSnapshot(long stateGeneration, long changes) {
     for (IndexSnapshot<C> each : Arrays.asList(currentSnapshot, previousSnapshot)) {
@@ -235,8 +245,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Attaches the index to a newly opened state. Returns false while that state has not caught up
-   * with the position of the index.
+   * Makes the index follow the node's data after that data has been opened or replaced. Returns
+   * false if the data is still older than the index, in which case the caller must retry later.
    */
   boolean attach(View view, long stateGeneration) throws IOException {
     if (stateGeneration == generation) {
@@ -326,7 +336,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       refresh(position.at(view, lastReadChange)); // picks up completed merges
     }
     progress = estimateProgress();
-    // Improving a segment is wasted work if the segment is then merged away.
+    // Run search quality improvements only after merging has finished, because work on a segment
+    // is lost when the segment is merged.
     boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
     isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
     IndexSnapshot<C> last = currentSnapshot;
@@ -356,7 +367,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return writer.getMergingSegments().isEmpty() && reader.isCurrent();
   }
 
-  /** Returns whether few documents are pending and no merges or improvements remain. */
+  /**
+   * Returns whether the index is nearly up to date and has no segment merges or search quality
+   * improvements left to run.
+   */
   final boolean isComplete() {
     return isComplete;
   }
@@ -392,7 +406,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       isSweeping = false;
       refresh(
           position.at(view, pending.isEmpty() ? lastReadChange : pending.getFirst().change() - 1));
-      commit(); // even if unchanged, or each start would sweep again
+      // Commit even if nothing changed; otherwise every restart would rescan all keys.
+      commit();
     } else {
       lastSweptKey = next.getLast();
       sweptKeyCount += next.size();

@@ -24,8 +24,8 @@ import org.apache.lucene.util.FixedBitSet;
  */
 final class GraphSearch {
   /**
-   * The minimum number of top hits that an unreachable vector is compared with, even if the query
-   * asks for fewer.
+   * A vector that the HNSW graph cannot reach is used as an extra entry point if it ranks among the
+   * top hits. This is the minimum number of hits considered, even if the query asks for fewer.
    */
   private static final int MIN_HITS = 10;
 

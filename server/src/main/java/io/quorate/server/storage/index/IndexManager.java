@@ -90,8 +90,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private final ExecutorService worker;
 
   /**
-   * Runs the indexing work at normal priority while searches miss an index. A second thread is
-   * needed because a lowered thread priority cannot be raised again.
+   * Runs the indexing work at normal CPU priority while searches are slowed down by unindexed
+   * documents. A second thread is needed because a lowered thread priority cannot be raised again.
    */
   private final ExecutorService boostedWorker;
 
@@ -217,7 +217,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
     try (View view = state.view()) {
       if (state.generation() != current.generation) {
-        return; // the view's generation is uncertain
+        return; // a checkpoint has just replaced the data
       }
       ExecutorService chosen = System.nanoTime() - boostUntilNanos < 0 ? boostedWorker : worker;
       boolean isDone =
@@ -370,7 +370,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private void adoptReceived(Map<Long, T> wanted, long generation) throws IOException {
     Map<Long, Path> all = received.all();
     if (all.isEmpty() || state.generation() != generation) {
-      return; // the indexes belong to the next state generation
+      return; // any received indexes are for newer data
     }
     for (var each : all.entrySet()) {
       T content = wanted.get(each.getKey());

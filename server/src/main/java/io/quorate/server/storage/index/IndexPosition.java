@@ -79,8 +79,8 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Returns the position of this index after it has caught up with the view, up to the given
-   * change.
+   * Returns the position to record once the index contains all changes up to {@code upTo}, with
+   * content read from the given view of the data.
    */
   IndexPosition at(View view, long upTo) {
     return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied(), scale);

@@ -7,10 +7,11 @@ import org.apache.lucene.index.DirectoryReader;
 /**
  * A point-in-time view of an index for searches. Thread-safe.
  *
- * @param generation the generation of the state that the index follows
- * @param position the position of the index; content of a state older than {@link
- *     IndexPosition#asOf} may be missing
- * @param changes the counter of the last change read from the change log
+ * @param generation the generation of the indexed data, which increases whenever a checkpoint
+ *     replaces the node's data
+ * @param position the version of the data that the index reflects; a view older than {@link
+ *     IndexPosition#asOf} may have content that the index lacks
+ * @param changes the sequence number of the last record read from the change log
  * @param touched the documents that those changes modified and that are not indexed yet, oldest
  *     first
  */

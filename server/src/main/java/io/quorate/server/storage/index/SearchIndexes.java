@@ -73,7 +73,8 @@ public final class SearchIndexes implements AutoCloseable {
   }
 
   /**
-   * Returns the indexes to use for searching one generation of the state.
+   * Returns the indexes to use for searching the node's data. The generation identifies that data,
+   * and increases whenever a checkpoint replaces it.
    *
    * @param generation the value of {@link StateAccess#generation}
    */

@@ -17,8 +17,9 @@ final class SharedMergeScheduler extends ConcurrentMergeScheduler {
   private static final ReentrantLock MERGE_LOCK = new ReentrantLock(true);
 
   SharedMergeScheduler() {
-    // With fewer threads, Lucene would pause the largest merge until the others finish, while
-    // those wait for its lock. With fewer merges, Lucene would stall the indexing thread.
+    // Allow as many threads as merges. With fewer threads, Lucene would pause the largest merge
+    // until the others finish, while they wait for the process-wide merge lock that it holds. A
+    // lower limit on merges would stall the indexing thread.
     setMaxMergesAndThreads(MAX_MERGES, MAX_MERGES);
   }
 

@@ -33,7 +33,10 @@ import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
  * indexes are not rebuilt. A change needs a new {@link Version} (design 043). Thread-safe.
  */
 final class TextAnalyzer extends Analyzer {
-  /** The analyzers of one version. */
+  /**
+   * The versions of the text analysis rules. Each version provides its own analyzers for indexing
+   * and for queries.
+   */
   enum Version {
     /** Lucene's standard tokenizer with ASCII folding. */
     V1,

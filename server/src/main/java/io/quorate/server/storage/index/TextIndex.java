@@ -56,8 +56,9 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   }
 
   /**
-   * Returns a searcher for a state of the given generation and change count, or null if no snapshot
-   * fits. The caller must close it.
+   * Returns a searcher for the caller's view of the data, or null if no index snapshot is
+   * compatible with that view. The view is identified by its generation (which changes when a
+   * checkpoint replaces the data) and its change count. The caller must close the searcher.
    */
   SearchIndex.@Nullable TextSnapshot searcher(long generation, long changes) {
     IndexSnapshot<List<LiveTermStatistics>> snapshot = acquireSnapshot(generation, changes);
@@ -83,7 +84,7 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
     } else if (unrefreshedKeys.containsKey(id) || !hash(current).equals(docValue(id, HASH_FIELD))) {
       writer.updateDocument(term(id), document(id, current));
     } else {
-      return; // unchanged, as in a sweep after a restart
+      return; // the document's text is already indexed
     }
     unrefreshedKeys.put(id, !current.isEmpty());
   }

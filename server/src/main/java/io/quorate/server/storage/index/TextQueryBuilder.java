@@ -20,11 +20,14 @@ import org.apache.lucene.search.TermQuery;
 
 /** Builds the Lucene query for the text of a search. An instance builds one query. */
 final class TextQueryBuilder {
-  /** A quoted phrase or a word. A quote that is unpaired, or an inch sign, is ignored. */
+  /**
+   * Matches a quoted phrase or a single word in the query text. Unpaired quotes and inch signs are
+   * ignored.
+   */
   private static final Pattern PART =
       Pattern.compile("(?<!\\d)\"([^\"]*)\"|[^\\s\"]+", Pattern.UNICODE_CHARACTER_CLASS);
 
-  /** Scripts in which the text between two spaces can be many words. */
+  /** Matches writing systems that do not separate words with spaces, such as Chinese and Thai. */
   private static final Pattern UNSPACED =
       Pattern.compile(
           "[\\p{IsHan}\\p{IsHiragana}\\p{IsKatakana}\\p{IsHangul}"
@@ -32,7 +35,10 @@ final class TextQueryBuilder {
 
   private static final int MAX_WORDS = 256;
 
-  /** The number of distinct terms and pairs after which the rest of unspaced text is ignored. */
+  /**
+   * The maximum number of distinct terms and term pairs taken from query text in a language written
+   * without spaces. The rest of that text is ignored.
+   */
   private static final int MAX_TERMS = 1_024;
 
   /**
@@ -51,7 +57,10 @@ final class TextQueryBuilder {
   /** The clauses for the words of the query. All must match if the search asks for all words. */
   private final Set<Query> words = new LinkedHashSet<>();
 
-  /** Adjacent tokens of unspaced text, which only raise the score. */
+  /**
+   * The optional phrase clauses for adjacent tokens in text written without spaces. They raise a
+   * document's score but are not required to match.
+   */
   private final Set<Query> pairs = new LinkedHashSet<>();
 
   private TextQueryBuilder(TextQuery request) {
@@ -96,7 +105,10 @@ final class TextQueryBuilder {
     return query.build();
   }
 
-  /** Adds each token as a word, and adjacent tokens as a pair unless the index has bigrams. */
+  /**
+   * Adds clauses for text written without spaces: one for each token, and a phrase for each pair of
+   * adjacent tokens. CJK tokens need no such phrases, because they are indexed as bigrams.
+   */
   private void addUnspaced(String text) {
     Token previous = null;
     for (Token token : analyzers.wholeWords().queryTokens(text)) {
@@ -123,7 +135,10 @@ final class TextQueryBuilder {
         .toList();
   }
 
-  /** Adds a clause that matches any of the forms in any of the searched fields. */
+  /**
+   * Adds a clause that matches any of the given tokenizations of a word or phrase, in any of the
+   * searched fields.
+   */
   private void add(
       Set<Query> clauses,
       List<List<Token>> forms,

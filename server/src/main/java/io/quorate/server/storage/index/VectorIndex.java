@@ -76,8 +76,9 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   }
 
   /**
-   * Returns a searcher for a state of the given generation and change count, or null if no snapshot
-   * fits. The caller must close it.
+   * Returns a searcher for the caller's view of the data, or null if no index snapshot is
+   * compatible with that view. The view is identified by its generation (which changes when a
+   * checkpoint replaces the data) and its change count. The caller must close the searcher.
    */
   SearchIndex.@Nullable VectorSnapshot searcher(long generation, long changes) {
     IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> snapshot =
@@ -119,7 +120,8 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
       add(key, view.read(state -> vectors.vector(state, holders.getFirst())), holder);
     } else if (holders.size() > 1
         && (unrefreshedKeys.containsKey(key) || !MULTIPLE_HOLDERS.equals(docValue(key, HOLDER)))) {
-      // This is the only in-place update, because it stays correct if the write that caused it is
+      // Mark the vector as shared by several documents. This is the only field update made in
+      // place, and it is safe because the mark stays valid even if the write that caused it is
       // rolled back.
       writer.updateBinaryDocValue(term(key), HOLDER, MULTIPLE_HOLDERS);
     }

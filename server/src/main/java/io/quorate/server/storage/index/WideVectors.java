@@ -10,8 +10,9 @@ import org.apache.lucene.index.SegmentReadState;
 import org.apache.lucene.index.SegmentWriteState;
 
 /**
- * Lucene's HNSW vector format, with the dimension limit raised to that of collections. Lucene loads
- * this class through the format name stored in index files, so that name must not change.
+ * Lucene's HNSW vector format, with the dimension limit raised to the maximum that a collection
+ * allows. Lucene loads this class through the format name stored in index files, so that name must
+ * not change.
  */
 public final class WideVectors extends KnnVectorsFormat {
   private static final int MAX_CONNECTIONS = 16;

@@ -60,7 +60,8 @@ public final class LocalState implements StateAccess {
   /**
    * Sets the indexes that searches use.
    *
-   * @param forGeneration a function that returns the indexes for a generation of the state
+   * @param forGeneration a function that returns the indexes for a value of {@link #generation},
+   *     which increases whenever a checkpoint replaces the data
    */
   public void indexes(LongFunction<SearchIndex> forGeneration) {
     indexes = forGeneration;
@@ -81,8 +82,8 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Makes the state unavailable until the next call to {@link #onOpened}. Waiters are kept, because
-   * the new state will also reach their index.
+   * Makes the data unavailable until the next call to {@link #onOpened}. Callers that wait for a
+   * log index keep waiting, because the reopened engine will reach that index too.
    */
   public void onClosed() {
     synchronized (lock) {
@@ -97,7 +98,10 @@ public final class LocalState implements StateAccess {
     haltRecorder = recorder;
   }
 
-  /** Stops serving the state because it is known to be wrong. Only the first reason is kept. */
+  /**
+   * Stops serving this node's data because it is known to be incorrect. If called more than once,
+   * only the first reason is kept.
+   */
   public void halt(String reason) {
     boolean first;
     synchronized (lock) {

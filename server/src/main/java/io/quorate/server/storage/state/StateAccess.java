@@ -32,7 +32,10 @@ public interface StateAccess {
     return awaitApplied(index);
   }
 
-  /** Returns the search indexes for views of the given generation. */
+  /**
+   * Returns the search indexes for the given value of {@link #generation}, which increases whenever
+   * a checkpoint replaces the data.
+   */
   default SearchIndex indexes(long forGeneration) {
     return SearchIndex.NONE;
   }

@@ -141,7 +141,10 @@ public final class GrpcServer {
     setServing(false);
   }
 
-  /** Accepts client calls again after {@link #suspend}. Does not change the health status. */
+  /**
+   * Accepts client calls again after {@link #suspend}. Health checks keep reporting NOT_SERVING
+   * until {@link #setServing} is called.
+   */
   public void resume() {
     registry.resume();
   }

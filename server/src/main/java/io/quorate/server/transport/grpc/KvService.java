@@ -68,8 +68,8 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   }
 
   /**
-   * Binds the methods of {@link KvGrpc} so that requests arrive encoded; see {@link
-   * RequestDecoder}.
+   * Binds the methods of {@link KvGrpc} so that they receive requests as raw bytes. {@link
+   * RequestDecoder} can then reserve memory for a request before decoding it.
    */
   @Override
   public ServerServiceDefinition bindService() {

@@ -71,8 +71,8 @@ final class KvStream implements StreamObserver<ByteString> {
   static final long MAX_UNREAD_BYTES = 32 << 20;
 
   /**
-   * The estimated reply size of a write that returns values. Such a write has already taken effect,
-   * so its reply cannot be rejected, however large it is.
+   * The estimated size of the reply to a write that returns stored values. This much is budgeted in
+   * advance, because once the write has taken effect, its reply must be sent however large it is.
    */
   static final int RETURNED_VALUES_ESTIMATE_BYTES = 32 << 10;
 
@@ -194,7 +194,8 @@ final class KvStream implements StreamObserver<ByteString> {
 
   @Override
   public void onNext(ByteString frame) {
-    receivedFrame = frame; // only one frame is requested at a time
+    // This never overwrites an unprocessed frame, because only one is requested at a time.
+    receivedFrame = frame;
     task.signalInline();
   }
 
@@ -251,13 +252,14 @@ final class KvStream implements StreamObserver<ByteString> {
       subscription = topology.onChange(this::topologyChanged);
     }
     send();
-    boolean noMoreFrames = halfClosed; // read first, or the last frame could be missed
+    // Read the flag before taking a frame, or the client's last frame could be missed.
+    boolean noMoreFrames = halfClosed;
     takeFrame();
     if (nextRequest != null) {
       dispatchBacklog();
     }
     if (nextRequest != null || !readerKeepsUp()) {
-      return; // resumes when the transport is ready
+      return; // processing resumes when the transport is ready
     }
     if ((noMoreFrames || draining) && inFlight.get() == 0 && replyQueue.isEmpty()) {
       close();
@@ -274,7 +276,9 @@ final class KvStream implements StreamObserver<ByteString> {
         admit(nextRequest);
         nextRequest = RequestDecoder.nextRequest(backlog);
       }
-    } finally { // also after a malformed request, so that admitted ones release their memory
+    } finally {
+      // Dispatch the admitted requests even if a later one is malformed, so that they release their
+      // memory.
       flushWrites();
       flushGets();
     }
@@ -424,8 +428,8 @@ final class KvStream implements StreamObserver<ByteString> {
     pendingGets.clear();
     List<ReadRequest> requests =
         batch.stream().map(admitted -> admitted.request().getRead()).toList();
-    // Reserve memory for the values while they are being read. Afterward, each reply has its own
-    // reservation.
+    // Reserve memory for the whole batch of values while they are being read. Afterward, each
+    // reply is covered by its own request's reservation.
     RequestMemory.Reservation values = RequestMemory.ofThisProcess().open();
     var replies =
         Futures.callAll(
@@ -468,7 +472,9 @@ final class KvStream implements StreamObserver<ByteString> {
 
   /** Queues the reply and removes its request from the in-flight count. Thread-safe. */
   private void finish(Reply reply, RequestMemory.Reservation memory) {
-    enqueueReply(reply, memory); // first, so that inFlight == 0 implies all are queued
+    // Queue the reply before decrementing inFlight, so that a count of 0 means that all replies are
+    // queued.
+    enqueueReply(reply, memory);
     inFlight.decrementAndGet();
     task.signal();
   }
@@ -487,7 +493,8 @@ final class KvStream implements StreamObserver<ByteString> {
 
   private Reply readReply(long id, ReadReply reply) {
     int size = reply.getSerializedSize();
-    if (!reply.hasScan()) { // scan pages would skew the estimate for gets
+    // Exclude scan pages, which would skew the estimated reply size of gets.
+    if (!reply.hasScan()) {
       expectedReadBytes.accumulateAndGet(size, (mean, latest) -> mean + (latest - mean) / 8);
     }
     return unreadBytes.get() + size <= MAX_UNREAD_BYTES
@@ -520,7 +527,8 @@ final class KvStream implements StreamObserver<ByteString> {
       }
       ServerFrame.Builder frame = ServerFrame.newBuilder();
       if (topologyChanged) {
-        topologyChanged = false; // clear first, so a concurrent change is not lost
+        // Clear the flag before reading the topology, so that a concurrent change is not lost.
+        topologyChanged = false;
         Topology current = topology.current();
         if (!current.equals(lastSentTopology)) {
           frame.setTopology(current);

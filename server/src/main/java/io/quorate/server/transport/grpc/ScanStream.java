@@ -49,7 +49,8 @@ final class ScanStream {
     Futures.whenDone(
         Futures.callOn(Futures.VIRTUAL_THREADS, open),
         (pinned, cause) -> {
-          exchange.finish(); // later pages reuse the first page's reservation
+          // Later pages reuse the memory that was reserved for the first page.
+          exchange.finish();
           scan = pinned;
           if (cause != null) {
             failure = cause;
@@ -81,8 +82,8 @@ final class ScanStream {
   }
 
   /**
-   * Releases the snapshot and closes the call, each at most once. Runs a second time if the scan
-   * finishes opening after the call has been closed.
+   * Releases the scan's snapshot and closes the gRPC call, each at most once. If the call is closed
+   * while the scan is still being opened, this method is called again to release the snapshot.
    */
   private void close(Runnable reply) {
     PinnedScan pinned = scan;
@@ -96,7 +97,10 @@ final class ScanStream {
     }
   }
 
-  /** Starts the idle timer. Closing the call cancels it, so that it does not retain the stream. */
+  /**
+   * Starts the timer that detects a client that has stopped reading. The timer is canceled when the
+   * call closes, so that it does not keep this stream in memory.
+   */
   private void scheduleIdleCheck() {
     long remaining = idleTimeout.toNanos() - (System.nanoTime() - lastProgressAt);
     Futures.whenDone(

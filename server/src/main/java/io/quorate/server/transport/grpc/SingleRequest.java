@@ -77,7 +77,10 @@ final class SingleRequest<R extends Message> implements StreamObserver<ByteStrin
         });
   }
 
-  /** Marks processing as finished. The memory is released once the call has also been closed. */
+  /**
+   * Marks the request as processed. Its memory reservation is released once the gRPC call has also
+   * been closed.
+   */
   void finish() {
     NodeThreads.watch(callClosed.thenRun(memory::close));
   }

@@ -22,11 +22,12 @@ import org.jspecify.annotations.Nullable;
 /** Implements the HTTP document writes that must read the stored documents first. Thread-safe. */
 record DocumentWrites(KvRequests requests) {
   /**
-   * Writes documents unless that would erase a vector that the request does not mention.
+   * Writes documents, but rejects the request if it omits the "vector" field for a document that
+   * has a stored vector.
    *
-   * <p>The check guards against a mistake in the caller's code. It is not atomic with the write.
+   * <p>The check keeps a client from erasing vectors by mistake. It is not atomic with the write.
    *
-   * @param vectorUnspecified IDs of the documents that came without a "vector" field
+   * @param vectorUnspecified the IDs of the documents that were sent without a "vector" field
    */
   CompletableFuture<WriteReply> put(
       PutDocuments put,

@@ -60,8 +60,8 @@ final class Exchange {
   }
 
   void run(Router router) {
-    // Ignore the idle timeout: handlers have their own deadlines, and a delete with many chunks
-    // may take longer.
+    // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
+    // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
     request.addIdleTimeoutListener(_ -> false);
     CompletableFuture<HttpReply> reply;
     try {
@@ -153,8 +153,8 @@ final class Exchange {
       throw HttpException.tooLarge(config.maxBodyBytes());
     }
     if (contentLength > 0) {
-      // Reserve up front, or many half-received bodies could exhaust the memory with none
-      // finishing.
+      // Reserve memory for the whole body up front. Otherwise many partially received bodies could
+      // exhaust the memory, and none of them could finish.
       memory.grow(BODY_COPIES * contentLength);
     }
     Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
@@ -168,8 +168,8 @@ final class Exchange {
   }
 
   /**
-   * Discards the rest of the request body, then sends the response. A client that is still sending
-   * would not see the response.
+   * Reads and discards the rest of the request body, then sends the response. The body must be
+   * consumed first, because a client that is still sending it would not see the response.
    */
   private void finish(HttpReply reply) {
     memory.resize(reply.size());

@@ -17,14 +17,18 @@ final class HeaderTimeout implements Runnable {
   private final Connector connector;
   private final Duration timeout;
 
-  /** The last snapshot of each connection. Accessed only on the connector's scheduler thread. */
+  /**
+   * The traffic counters last recorded for each connection. Accessed only on the connector's
+   * scheduler thread.
+   */
   private Map<EndPoint, Snapshot> snapshots = Map.of();
 
   /**
-   * The counters of a connection at one point in time.
+   * The traffic counters of a connection at one point in time.
    *
    * @param requests the number of requests whose headers had been received
-   * @param bytes the number of bytes that had been received when no request was partially received
+   * @param bytes the total number of bytes received; if it grows while {@code requests} does not,
+   *     the client is still sending a request
    */
   private record Snapshot(long requests, long bytes, long nanoTime) {}
 
@@ -33,7 +37,10 @@ final class HeaderTimeout implements Runnable {
     this.timeout = timeout;
   }
 
-  /** Checks all connections and schedules the next check. */
+  /**
+   * Closes the connections that have exceeded the timeout for request headers, and schedules the
+   * next check.
+   */
   @Override
   public void run() {
     Map<EndPoint, Snapshot> updated = new HashMap<>();

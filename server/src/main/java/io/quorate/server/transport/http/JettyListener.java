@@ -70,8 +70,8 @@ final class JettyListener implements AutoCloseable {
 
   /**
    * Creates the request thread pool. It uses platform threads, because virtual threads would have
-   * to wait for carriers that are pinned inside RocksDB. It uses the JDK's queue, because Jetty's
-   * own makes startup a third slower.
+   * to wait for carrier threads that are blocked inside RocksDB. It uses the JDK's blocking queue,
+   * because Jetty's own queue makes startup a third slower.
    */
   private static QueuedThreadPool createThreadPool() {
     QueuedThreadPool threads =
@@ -96,8 +96,8 @@ final class JettyListener implements AutoCloseable {
     HttpConfiguration http = new HttpConfiguration();
     http.setSendServerVersion(false);
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
-    // Keys can contain any character. Allowing this is safe: routing uses the raw path, and no
-    // route serves files.
+    // Allow ambiguous URIs, because a key in the path can contain any character. This is safe
+    // because routing uses the raw path and no route serves files.
     http.setUriCompliance(UriCompliance.UNSAFE);
     return http;
   }

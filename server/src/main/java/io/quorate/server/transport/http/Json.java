@@ -66,7 +66,8 @@ final class Json {
   private static final JsonMapper QUERIES =
       BODIES.rebuild().enable(MapperFeature.ALLOW_COERCION_OF_SCALARS).build();
 
-  // Limits on the tokens outside and inside vectors. No valid request reaches them.
+  // These constants limit the JSON tokens in a request body; vector components are counted
+  // separately. No valid request reaches either limit.
   private static final int MAX_TOKENS = 250_000;
   private static final int MAX_VECTOR_COMPONENTS = 1 << 20;
 
@@ -97,7 +98,8 @@ final class Json {
         }
       }
     } catch (IOException e) {
-      // Decoding stops at the same token and reports the error.
+      // Ignore malformed JSON here. Parsing the body later fails at the same token and reports the
+      // error.
     }
     if (tokens > MAX_TOKENS || components > MAX_VECTOR_COMPONENTS) {
       throw RequestException.tooLarge(
@@ -123,7 +125,8 @@ final class Json {
   }
 
   /**
-   * Encodes a value as UTF-8, calling {@code reserve} with the size of each part before keeping it.
+   * Encodes a value as UTF-8 JSON in chunks. Calls {@code reserve} with the size of each chunk, so
+   * that the caller can account for its memory.
    */
   static List<ByteBuffer> chunks(Object fields, LongConsumer reserve) {
     var chunks = new ArrayList<ByteBuffer>();
@@ -191,7 +194,8 @@ final class Json {
         }
       }
     } catch (IOException e) {
-      // Decoding stops at the same token and reports the error.
+      // Ignore malformed JSON here. Parsing the body later fails at the same token and reports the
+      // error.
     }
   }
 

@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 record KvRequests(Supplier<KvApi> api, BooleanSupplier isVoter) {
   /**
-   * The minimum remaining time for a retry. A shorter attempt could time out and turn a known
-   * outcome into an unknown one.
+   * The minimum time that must remain before the deadline for a rejected write to be retried. A
+   * retry with less time could time out, and the client would no longer know whether the write was
+   * applied.
    */
   private static final Duration MIN_ATTEMPT_TIME = Duration.ofSeconds(1);
 

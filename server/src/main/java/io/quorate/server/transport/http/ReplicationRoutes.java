@@ -23,9 +23,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the HTTP endpoints from the replication guides of Nexus, Vectorizer and the platform.
- * They use the guides' terminology: the leader is the "master", and all other nodes are "replicas".
- * Any node can report on the whole cluster.
+ * Defines the {@code /replication} HTTP endpoints, which follow the replication guides of other
+ * products (Nexus, Vectorizer and the platform). They use the terminology of those guides: the
+ * leader is the "master", and all other nodes are "replicas". Any node can report on the whole
+ * cluster.
  */
 final class ReplicationRoutes {
   private final HttpConfig config;

@@ -31,8 +31,8 @@ public final class CheckpointClient implements CheckpointSource {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointClient.class);
 
   /**
-   * The timeout for opening a checkpoint. It is long because the sender reads all of its data once
-   * to create the checkpoint.
+   * The timeout for opening a checkpoint on another node. It is long because that node reads all of
+   * its data once to create the checkpoint.
    */
   private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(10);
 

@@ -127,7 +127,10 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     checkpoints.close(request, reply);
   }
 
-  /** Routes a peer stream to the dispatcher of the group that its first frame, the hello, names. */
+  /**
+   * Routes an incoming peer stream to the dispatcher of the replication group named in the stream's
+   * first frame (the handshake).
+   */
   private final class GroupRouter implements StreamObserver<PeerFrame> {
     private final StreamObserver<PeerFrame> replies;
     private @Nullable StreamObserver<PeerFrame> delegate;

@@ -55,7 +55,7 @@ final class PeerConnection {
     final PeerFrame frame;
     final Deadline deadline;
     final CompletableFuture<PeerFrame> response = new CompletableFuture<>();
-    boolean sent; // accessed only in the context
+    boolean sent; // accessed only in the synchronization context
 
     PendingRequest(long id, PeerFrame frame, Deadline deadline) {
       this.id = id;
@@ -97,8 +97,9 @@ final class PeerConnection {
   /**
    * Creates a connection without dialing the peer.
    *
-   * @param sender the executor that dials and sends requests. Calling threads have clients to
-   *     serve, and would otherwise end up running the context's tasks for other callers
+   * @param sender the executor that dials and sends requests. Without it, a thread that serves
+   *     clients could be delayed by running the tasks that other callers have queued on this
+   *     connection
    */
   PeerConnection(
       String peer,
@@ -129,8 +130,8 @@ final class PeerConnection {
   }
 
   /**
-   * Returns the incarnation ID of the peer process that completed the last handshake, or 0 if there
-   * has been no handshake.
+   * Returns the random ID that the peer process sent in the last handshake, or 0 if there has been
+   * no handshake. The ID changes when the peer restarts.
    */
   long incarnation() {
     return incarnation;
@@ -179,8 +180,9 @@ final class PeerConnection {
     }
     context.executeLater(
         () -> {
-          // Register the request only here. If it were visible earlier, a completing handshake
-          // would send it, and this task would send it a second time.
+          // Add the request to the pending map only inside this task. If it were added earlier, a
+          // handshake that completes in between would send the request, and this task would send
+          // it again.
           pending.put(id, request);
           send(request);
         });
@@ -251,7 +253,9 @@ final class PeerConnection {
                   false, "no connection to node " + peer + " at " + address)
               : PeerConnectionException.wrongPeer(wrongPeerReason));
     } else if (open.handshakeDone) {
-      request.sent = true; // set first: a failed write may still have been delivered
+      // Mark the request as sent before writing it, because a failed write may still reach the
+      // peer.
+      request.sent = true;
       write(open, request.frame);
     } // otherwise it is sent after the handshake
   }
@@ -297,7 +301,9 @@ final class PeerConnection {
       incarnation = response.getIncarnation();
       listener.onPeerUp(peer, before != 0 && before != incarnation);
       for (PendingRequest waiting : pending.values()) {
-        if (!waiting.sent && pending.containsKey(waiting.id)) { // a send may break the stream
+        // Recheck the map, because an earlier send may have broken the stream and failed this
+        // request.
+        if (!waiting.sent && pending.containsKey(waiting.id)) {
           send(waiting);
         }
       }
@@ -334,8 +340,8 @@ final class PeerConnection {
   }
 
   /**
-   * Discards a stream that has failed, and marks the connection as broken. A stream that is merely
-   * unresponsive is discarded without that mark.
+   * Discards a stream that has failed, and marks the connection as broken. In contrast, a stream
+   * that is merely unresponsive is discarded without marking the connection.
    */
   private void discardBroken(Stream failed, String cause) {
     if (failed == stream) {
@@ -354,7 +360,8 @@ final class PeerConnection {
     }
     stream = null;
     if (!closed) {
-      listener.onPeerDown(peer); // notify first: the peer may be the leader
+      // Notify the listener before failing the requests, because the lost peer may be the leader.
+      listener.onPeerDown(peer);
     }
     nextDialAt =
         System.nanoTime() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
@@ -440,8 +447,8 @@ final class PeerConnection {
         return; // the request has already timed out
       }
       if (frame.hasError() && frame.getError().getCode() == ErrorCode.WRONG_CLUSTER) {
-        // Report this as a connection failure rather than passing it on to the client, so that the
-        // caller looks for the right node.
+        // The responding node belongs to another cluster. Report a connection failure instead of
+        // passing the error on to the client, so that the caller keeps looking for the right node.
         request.response.completeExceptionally(
             PeerConnectionException.broken(
                 false, "node " + peer + " rejected the request: " + frame.getError().getMessage()));

@@ -30,7 +30,9 @@ import org.slf4j.Logger;
  */
 public final class PeerConnectionManager
     implements PeerTransport, PeerConnectionListener, AutoCloseable {
-  /** The number of sweeps between checks for membership changes. */
+  /**
+   * How often to check for membership changes, measured in periodic sweeps over the connections.
+   */
   private static final int MEMBERSHIP_CHECK_SWEEPS = 20;
 
   private static final Duration RECONNECT_DELAY = Duration.ofMillis(300);
@@ -43,8 +45,8 @@ public final class PeerConnectionManager
   private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
   /**
-   * The thread that sends for all connections. After shutdown, tasks run on the calling thread,
-   * where they fail their requests.
+   * The single thread that sends requests on all peer connections. After shutdown, a submitted task
+   * runs on the calling thread instead, so that its request fails rather than hangs.
    */
   private final ExecutorService sender =
       new ThreadPoolExecutor(
@@ -89,8 +91,8 @@ public final class PeerConnectionManager
   }
 
   /**
-   * Returns the random incarnation ID of the peer process that completed the last handshake, or 0
-   * if there has been no handshake.
+   * Returns the random ID that the peer process sent in the last handshake, or 0 if there has been
+   * no handshake. The ID changes when the peer restarts.
    */
   public long incarnation(String peer) {
     PeerConnection connection = connections.get(peer);

@@ -67,10 +67,11 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   private final long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
   /**
-   * Creates a dispatcher that serves only term requests.
+   * Creates a dispatcher that initially serves only requests for this node's current Raft term,
+   * which a leader sends to confirm its leadership.
    *
-   * @param healthy whether the local state can be trusted; a halted node does not confirm
-   *     leadership
+   * @param healthy a check of whether the local state can be trusted; a halted node does not
+   *     confirm leadership
    */
   public PeerRequestDispatcher(Consensus consensus, BooleanSupplier healthy) {
     this.consensus = consensus;

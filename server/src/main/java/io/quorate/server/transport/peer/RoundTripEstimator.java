@@ -12,8 +12,8 @@ final class RoundTripEstimator {
   private static final int WINDOW_SIZE = 60;
 
   /**
-   * The number of samples required before an estimate is reported. The first samples are inflated
-   * by class loading.
+   * The number of round-trip samples required before an estimate is reported. The first samples are
+   * too high because they include JVM class loading.
    */
   private static final int MIN_SAMPLES = 10;
 

@@ -37,9 +37,9 @@ public final class Futures {
           Thread.ofPlatform().daemon().name("quorate-scan-", 0).factory());
 
   /**
-   * The executor that completes requests that do not belong to an event loop. It uses a platform
-   * thread, because reads from a cold disk can occupy every carrier of the virtual threads. Its
-   * tasks must not block.
+   * The fallback executor for completing the futures of requests that did not arrive on a Netty
+   * event loop. It uses a platform thread, because slow disk reads can block all carrier threads
+   * and stall virtual threads. Its tasks must not block.
    */
   public static final Executor REPLIES =
       pool(1, Thread.ofPlatform().daemon().name("quorate-answers").factory());

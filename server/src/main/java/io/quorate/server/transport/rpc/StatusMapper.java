@@ -30,8 +30,8 @@ public final class StatusMapper {
   private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
 
   /**
-   * The maximum size of a write reply that is embedded in an error. gRPC allows 8 KiB for all
-   * trailers of a call.
+   * The maximum size of the write result that can be attached to an error. Errors are sent in gRPC
+   * trailers, which are limited to 8 KiB per call.
    */
   private static final int MAX_EMBEDDED_REPLY_BYTES = 4 << 10;
 

@@ -30,9 +30,9 @@ public final class CaughtUpMarker {
                 != null)) {
       // The leader's event thread checks which followers are bootstrapping under this lock.
       synchronized (division) {
-        // Called while the follower still counts as bootstrapping, this makes the event thread
-        // recheck the pending membership change once the lock is released. Under write load the
-        // thread would not recheck on its own.
+        // This call makes the leader's event thread recheck the pending membership change once the
+        // lock is released, which it would not otherwise do under write load. It only has that
+        // effect before the follower is marked as caught up.
         leader.onFollowerSuccessAppendEntries(follower);
         ((FollowerInfoImpl) follower).catchUp();
       }

@@ -24,8 +24,8 @@ public final class DurableStorage {
   private DurableStorage() {}
 
   /**
-   * Installs the additional fsyncs in a division whose storage is initialized and whose log is not
-   * open yet.
+   * Adds the missing fsyncs to a Ratis division (the local Raft member). Call after its storage is
+   * initialized and before its log is opened.
    */
   public static void install(RaftServer.Division division) throws IOException {
     Path directory = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
@@ -50,8 +50,8 @@ public final class DurableStorage {
 
   /**
    * Deletes a log that ends before the state machine's last applied index, because Ratis cannot
-   * append after a gap. This happens when a restarting division installs a checkpoint that it
-   * fetched earlier.
+   * append after a gap. This happens when the local Raft member restarts and installs a checkpoint
+   * that it fetched earlier.
    */
   private static void discardLogBehindState(RaftServer.Division division, Path directory) {
     SnapshotInfo state = division.getStateMachine().getLatestSnapshot();

@@ -24,7 +24,7 @@ public final class LastLeaderContact {
                   .getRole()
                   .getFollowerState()
                   .map(state -> Duration.ofMillis(state.getLastRpcTime().elapsedTimeMs()))
-                  // The division is in the middle of a role change.
+                  // The local Raft member is in the middle of a role change.
                   .orElse(Duration.ZERO));
       default -> Optional.empty();
     };

@@ -28,7 +28,8 @@ public final class PromotedLearner implements ServerInterceptor {
   /**
    * Creates the interceptor.
    *
-   * @param division a supplier of the division, or of null while it is not running
+   * @param division a supplier of the local Raft member, which returns null while the member is not
+   *     running
    */
   public PromotedLearner(Supplier<RaftServer.@Nullable Division> division) {
     this.division = division;

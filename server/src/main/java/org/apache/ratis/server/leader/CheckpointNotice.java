@@ -7,11 +7,11 @@ import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * Builds the InstallSnapshot notification that a leader sends to a member that needs a checkpoint.
- * Ratis 3.3.0 builds it under the division's lock and uses the term at that moment, which causes
- * two problems. A leader that was deposed while it waited for the lock appears to be the leader of
- * the new term, and a learner follows it until the next election. Also, a leader that steps down
- * holds the lock while it waits five seconds for the blocked appender thread. This class is in
- * Ratis' package because the request builder is not public.
+ * Ratis 3.3.0 builds it under the local Raft member's lock and uses the term at that moment, which
+ * causes two problems. A leader that was deposed while it waited for the lock appears to be the
+ * leader of the new term, and a learner follows it until the next election. Also, a leader that
+ * steps down holds the lock while it waits five seconds for the blocked appender thread. This class
+ * is in Ratis' package because the request builder is not public.
  *
  * <p>No upstream issue is known. Tested by {@code PurgedLogTest}.
  */
@@ -19,7 +19,7 @@ public final class CheckpointNotice {
   private CheckpointNotice() {}
 
   /**
-   * Builds the notification without taking the division's lock.
+   * Builds the InstallSnapshot notification without taking the local Raft member's lock.
    *
    * @param term the term in which this node was elected leader
    * @param first the position of the first entry in the leader's log

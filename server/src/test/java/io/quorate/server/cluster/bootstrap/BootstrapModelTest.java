@@ -92,8 +92,8 @@ class BootstrapModelTest {
       Node node = nodes.get(random.nextInt(size));
       int dice = random.nextInt(100);
       if (dice < faultPercent) {
-        // Restart the bootstrap node more often, because its partly announced group is the main
-        // risk.
+        // Restart the node that bootstraps the cluster more often than the others, because the
+        // riskiest case is a new group that only some members have heard about.
         restart(random.nextBoolean() ? nodes.getFirst() : node, random.nextInt(3) > 0);
       } else if (!network.isEmpty() && (dice < 50 || network.size() > 6 * size)) {
         Message message = network.remove(random.nextInt(network.size()));

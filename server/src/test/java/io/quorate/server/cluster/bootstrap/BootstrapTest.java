@@ -227,7 +227,8 @@ class BootstrapTest {
       StartupException rejection = assertThrows(StartupException.class, late.bootstrap::run);
       assertTrue(rejection.isRetired(), rejection::toString);
       assertEquals("n1 was removed", late.bootstrap.reason());
-      network.stopNode(FakeReplicator.peer("n2")); // the second start uses the marker
+      // Stop the peer, so that the second start must rely on the locally stored removal marker.
+      network.stopNode(FakeReplicator.peer("n2"));
     }
   }
 
@@ -322,8 +323,8 @@ class BootstrapTest {
   }
 
   /**
-   * The original primary lists only itself as a member, and its replicas keep running after it
-   * loses its disk.
+   * The original primary is configured with itself as the only member. After losing its disk, it
+   * must join its surviving replicas instead of bootstrapping a new cluster.
    */
   @Test
   void wipedBootstrapNodeJoinsTheClusterThatContactsIt() throws Exception {

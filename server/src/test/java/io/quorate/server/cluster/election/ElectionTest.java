@@ -456,7 +456,7 @@ class ElectionTest {
     recorder().amend(former("a", 5, "pause")).join();
     RecordElection amended = registry.elections(1).getFirst();
     assertEquals(
-        "a was paused for 2034 ms, according to its own measurements (" + before.cause() + ")",
+        "a was paused for 2034 ms, as it reported itself (" + before.cause() + ")",
         amended.cause());
     assertEquals(new ElectionDetails("pause", 2, 4, 3, true), amended.details());
     assertEquals(before.term(), amended.term());

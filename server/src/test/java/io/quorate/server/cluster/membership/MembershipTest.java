@@ -630,7 +630,10 @@ class MembershipTest {
     assertAdmitted(B2, "a | b/b2");
   }
 
-  /** The replica may have moved to another address with its data. */
+  /**
+   * Finding a different node at a replica's address does not prove that the replica lost its data,
+   * because the replica may have moved to another address.
+   */
   @Test
   void differentNameAtAReplicasAddressDoesNotProveAWipe() {
     primaryOf(B2);
@@ -760,8 +763,8 @@ class MembershipTest {
   }
 
   /**
-   * This applies even to a short log, because its few entries have still been acknowledged to
-   * clients.
+   * A learner must catch up before it becomes a voter even if the log is short, because those few
+   * entries have been acknowledged to clients.
    */
   @Test
   void aLearnerVotesOnlyOnceItHasTheConfigurationThatNamesIt() {
@@ -782,8 +785,8 @@ class MembershipTest {
   }
 
   /**
-   * The learner may have been wiped after acknowledging all entries, or may still be installing a
-   * checkpoint.
+   * A learner's match index is not enough to make it a voter. The learner may have been wiped after
+   * acknowledging all entries, or may still be installing a checkpoint.
    */
   @Test
   void doesNotPromoteALearnerUntilItConfirmsItsAppliedIndex() {
@@ -854,8 +857,8 @@ class MembershipTest {
   }
 
   /**
-   * After a crash, registry entries that were not flushed are reapplied only once there is a
-   * leader.
+   * After a crash, the member registry may be empty, because its unflushed entries are reapplied
+   * only once there is a leader.
    */
   @Test
   void announcesItsAddressWithoutALeaderEvenIfTheRegistryIsEmpty() {

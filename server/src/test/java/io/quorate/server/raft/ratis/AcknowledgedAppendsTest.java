@@ -94,8 +94,8 @@ class AcknowledgedAppendsTest {
   }
 
   /**
-   * Also runs with a non-voter, because a replica's acknowledgments count toward the primary's
-   * write quorum.
+   * Runs with both a voting and a non-voting follower, because a non-voting replica's
+   * acknowledgments also count toward the primary's write quorum.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -109,7 +109,8 @@ class AcknowledgedAppendsTest {
       release.countDown();
       assertDurable(first.reply());
       assertDurable(second.reply());
-      // Regardless of those replies, the remaining entries must eventually be appended.
+      // Whether the two overlapping appends succeeded or not, the follower must eventually accept
+      // the remaining entries.
       Awaitility.await()
           .until(
               () -> {

@@ -88,8 +88,9 @@ class CommitNotifierTest {
   }
 
   /**
-   * Models a client that repeatedly sends two writes in quick succession and then reads on a
-   * follower.
+   * Checks that the delay before notifying a follower of a commit stays at its minimum when the
+   * next entry follows quickly. This models a client that sends two writes in quick succession and
+   * then reads from a follower.
    */
   @Test
   void keepsTheShortDelayWhenAnEntryArrivesEarly() {
@@ -131,8 +132,8 @@ class CommitNotifierTest {
   }
 
   /**
-   * Lets the commit become due with no following entry, sends it in an empty append, and returns
-   * the delay in milliseconds.
+   * Simulates a commit that no new entry follows, and returns how many milliseconds the leader
+   * waits before sending the commit index in an empty AppendEntries request.
    */
   private long delayBeforeEmptyAppendMs(long commit) {
     var since = commit * 1000 * MS;

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the supervisor of node "a", a follower in the group {a, b, c}. The clock advances only when
- * a test advances it.
+ * Tests the supervisor of the Ratis division (the local Raft member) on node "a", a follower in the
+ * group {a, b, c}. The clock advances only when a test advances it.
  */
 class DivisionSupervisorTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").follow("b", 3);
@@ -48,7 +48,10 @@ class DivisionSupervisorTest {
           () -> diskAcceptsWrites,
           () -> nanos);
 
-  /** A division whose failures are set by the test and that records the calls it receives. */
+  /**
+   * A fake Ratis division (the local Raft member) that fails as the test specifies and records the
+   * calls it receives.
+   */
   private static final class FakeDivision implements DivisionLifecycle {
     final List<String> calls = new ArrayList<>();
     Optional<String> failureReason = Optional.empty();
@@ -125,8 +128,8 @@ class DivisionSupervisorTest {
   }
 
   /**
-   * Advances the clock, runs one poll, and returns the calls that the supervisor made on the
-   * division.
+   * Advances the clock, runs one supervisor poll, and returns the calls that the supervisor made on
+   * the fake Raft member.
    */
   private List<String> pollAfter(long ms) throws IOException {
     advanceClock(ms);
@@ -213,7 +216,11 @@ class DivisionSupervisorTest {
     assertEquals(Optional.empty(), supervisor.stopReason());
   }
 
-  /** The last durable entry is kept, because an empty log would look like a lost log. */
+  /**
+   * If deleting the ballast (a file that reserves disk space) does not free enough space, log
+   * segments are deleted. The last durable entry is kept, because an empty log would look like a
+   * lost log.
+   */
   @Test
   void deletesLogSegmentsWhenTheBallastIsNotEnough(@TempDir Path directory) throws IOException {
     try (var engine = Engine.open(directory, StoreOptions.SMALL)) {

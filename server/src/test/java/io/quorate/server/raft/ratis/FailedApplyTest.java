@@ -124,8 +124,8 @@ class FailedApplyTest {
   }
 
   /**
-   * The entry is in the log, so every node computes the same result, including this one after it
-   * restarts.
+   * A committed write is reported as applied even if this node fails to store its result. The entry
+   * is in the log, so every node computes the same result, including this one after a restart.
    */
   @Test
   void reportsAWriteThatCannotBeStoredAsApplied() throws Exception {

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a single node whose disk fails while its stopped division is restarting. */
+/**
+ * Tests a single node whose disk fails while its Ratis division (the local Raft member) is
+ * restarting.
+ */
 class FailedStartTest {
   private static final UUID GROUP = new UUID(7, 8);
 
@@ -109,8 +112,8 @@ class FailedStartTest {
   }
 
   /**
-   * Ratis treats a directory that it cannot list, for example for lack of file descriptors, as a
-   * new one.
+   * Ratis would create a new, empty log if it could not list the log directory, for example because
+   * the process is out of file descriptors.
    */
   @Test
   void doesNotRecreateAMissingLog() throws IOException {

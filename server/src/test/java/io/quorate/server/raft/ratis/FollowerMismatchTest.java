@@ -103,7 +103,8 @@ class FollowerMismatchTest {
       leader.append(0, 9);
       assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     }
-    // The next leader's entries need a truncation, whose marker cannot be written.
+    // The follower must truncate its log to accept the next leader's entries. Make the truncation
+    // fail by creating a directory at the path of its marker file.
     Files.createDirectory(log.resolve("truncate-after_-1"));
     try (var next = new SimulatedLeader("new", 2, "a", port)) {
       next.append(0, 1);

@@ -161,8 +161,9 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * A member that has applied the change bases promotions on the new write quorum, and would miss
-   * entries that fewer members have stored.
+   * A change of the write quorum must not be applied before it is in effect. A member that had
+   * applied it would base promotions on the new write quorum, and could miss entries that were
+   * acknowledged under the old, smaller one.
    */
   @Test
   void stopsApplyingAtAChangeThatIsNotInEffect() {
@@ -260,7 +261,10 @@ class HighWatermarkGateTest {
     }
   }
 
-  /** The primary has restarted with a state machine that is older than its epoch. */
+  /**
+   * A new primary restarts with a state machine that predates its epoch. It must not mistake a
+   * later forced configuration change for the operator's consent to lose data in the promotion.
+   */
   @Test
   void firstPrimaryDoesNotTreatALaterForcedChangeAsAcceptedLoss() {
     ReplicaSet before = new ReplicaSet("a", Set.of("p", "a", "b"), 2, "sync", 1, false);

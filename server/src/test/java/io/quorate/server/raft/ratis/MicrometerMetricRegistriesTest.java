@@ -32,7 +32,7 @@ class MicrometerMetricRegistriesTest {
       registries.remove(server); // as Ratis does on losing leadership
       assertTrue(isExported(meter));
       registries.remove(elections);
-      registries.remove(server); // as Ratis does when the division closes
+      registries.remove(server); // as Ratis does when the Raft member closes
       assertFalse(isExported(meter));
     }
   }

@@ -88,7 +88,8 @@ class PromotedLearnerTest {
         RaftPeers.of(List.of(LEADER, self), List.of()).stream()
             .map(RaftPeer::getRaftPeerProto)
             .toList();
-    // Hold the division's lock, so that the append and then the timer thread queue up for it.
+    // Hold the lock of the Ratis division (the local Raft member), so that first the append and
+    // then the election timer thread block on it.
     synchronized (division()) {
       leader.append(
           List.of(

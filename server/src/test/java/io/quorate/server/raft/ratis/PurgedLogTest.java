@@ -67,8 +67,8 @@ class PurgedLogTest {
     Awaitility.await().until(() -> division(member).getInfo().getLastAppliedIndex() == last);
     group.stop(leader);
 
-    // The new term's entries go to a new segment, and the fence keeps them from reaching the
-    // member.
+    // Block replication, so that the entries of the new term, which go to a new log segment, do
+    // not reach the member.
     group.fence.raise("the test");
     var restarted = group.start(a, List.of(a), List.of(b));
     Awaitility.await().until(() -> division(restarted).getInfo().isLeaderReady());

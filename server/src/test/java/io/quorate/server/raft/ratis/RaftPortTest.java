@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RaftPortTest {
-  /** Each of these calls would bypass Quorate's sessions and membership management. */
+  /**
+   * Ratis' own client and admin RPCs must be rejected, because they would bypass Quorate's sessions
+   * and membership management.
+   */
   @Test
   void rejectsRatisClientAndAdminServices(@TempDir Path directory) throws Exception {
     int port = TestRatis.freePort();

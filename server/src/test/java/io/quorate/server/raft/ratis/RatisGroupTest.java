@@ -74,7 +74,7 @@ class RatisGroupTest {
   void handlesAnElectionWonBeforeStartupCompletes() throws Exception {
     BlockingQueue<Role> roles = new LinkedBlockingQueue<>();
     replicator.onLeadershipChange(() -> roles.add(replicator.leadership().role()));
-    replicator.callbacks().leaderReady(); // if this throws, Ratis closes the division
+    replicator.callbacks().leaderReady(); // an exception would close the Raft member
     assertEquals(Role.NONE, roles.poll(10, TimeUnit.SECONDS));
     replicator.start();
     Role role;

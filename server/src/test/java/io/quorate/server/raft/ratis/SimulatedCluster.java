@@ -360,8 +360,8 @@ final class SimulatedCluster implements AutoCloseable {
         checkAcknowledged(serving.getFirst());
         return;
       }
-      // Promote the current primary again if there is one, as a member that was left sealed does
-      // automatically.
+      // If there is still a primary, promote it again. In production, a member does this
+      // automatically when an unfinished promotion has left it unable to accept entries.
       Node target = serving.isEmpty() ? nodes.get(round % nodes.size()) : serving.getFirst();
       promote(nodes.get(random.nextInt(nodes.size())), target, wiped && round >= 8);
       finishPromotions();
@@ -585,8 +585,8 @@ final class SimulatedCluster implements AutoCloseable {
       reportPromise();
       PromotionAcceptor newAcceptor = new PromotionAcceptor(name, directory, this);
       acceptor = newAcceptor;
-      // With a different ID, the coordinator contacts its own node like any other instead of using
-      // a separate thread.
+      // Give the promotion coordinator an ID that differs from its node's, so that it contacts
+      // that node through the simulated network instead of on a separate thread.
       promotionCoordinator =
           new PromotionCoordinator(
               newAcceptor,
@@ -715,8 +715,8 @@ final class SimulatedCluster implements AutoCloseable {
       match.clear();
       log(null, null, "");
       if (gate().isStartingEpoch()) {
-        // A leader is ready once its first entry and all earlier ones have been offered to the
-        // gate.
+        // A leader is ready once its first entry and all earlier ones have been passed to the
+        // HighWatermarkGate, which decides when they may be applied.
         flush();
       }
       if (gate().needsEpochStartEntry()) {

@@ -37,7 +37,7 @@ final class SimulatedCoordinator {
     try {
       work.run();
     } catch (Stopped stopped) {
-      // Stopping after any step must be safe.
+      // A promotion may be aborted after any step, so this is not a test failure.
     } catch (RuntimeException | AssertionError e) {
       failure = e;
     } finally {

@@ -138,8 +138,8 @@ class StateComparisonTest {
   }
 
   /**
-   * Applies a digest mark and then makes the members diverge, as they do when writes continue and
-   * one member lags.
+   * Applies the log entry at which all members snapshot their state for comparison, and returns its
+   * index. Then makes the members diverge, as they do when writes continue and one member lags.
    */
   private CompletableFuture<Long> proposeMark() {
     applyToAll(new Command.DigestMark());
@@ -230,8 +230,8 @@ class StateComparisonTest {
   }
 
   /**
-   * Both b and c differ from the majority on one key each, and together they are a majority of the
-   * voters.
+   * Nodes b and c each have one wrong value, but neither may halt, because together they are a
+   * majority of the voters.
    */
   @Test
   void wrongNodesKeepServingIfNeededForQuorum() throws InterruptedException {
@@ -246,7 +246,8 @@ class StateComparisonTest {
   }
 
   /**
-   * A witness is not compared, and counts toward the remaining majority only if it is reachable.
+   * A node with damaged data halts only if the other voters still form a majority. A witness has no
+   * data to compare, and counts toward that majority only if it is reachable.
    */
   @Test
   void aDamagedNodeHaltsOnlyIfItsVoteIsNotNeeded() throws InterruptedException {

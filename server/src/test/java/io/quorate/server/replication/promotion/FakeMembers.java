@@ -34,8 +34,8 @@ final class FakeMembers implements AutoCloseable {
   private final List<Member> all = new ArrayList<>();
 
   /**
-   * A hook that runs after a member has handled a remote seal request and before the coordinator
-   * receives the response.
+   * A hook that runs after a member has handled a seal request (to stop accepting entries for a
+   * promotion) and before the coordinator receives the response.
    */
   volatile Runnable afterSeal = () -> {};
 
@@ -113,8 +113,8 @@ final class FakeMembers implements AutoCloseable {
     volatile Duration latency = Duration.ZERO;
 
     /**
-     * The entry version that this member knows all members to apply. 0 simulates a node of an older
-     * version.
+     * The log entry format version that, as far as this member knows, all members support. 0
+     * simulates a node that runs an older Quorate release.
      */
     volatile int entryVersion = Entry.VERSION;
 

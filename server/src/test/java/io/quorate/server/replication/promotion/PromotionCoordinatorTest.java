@@ -229,8 +229,8 @@ class PromotionCoordinatorTest {
   }
 
   /**
-   * The peer ids determine whose member list a query uses, so each replica takes a turn as the
-   * lagging one.
+   * Runs once with each replica as the lagging one, because the order of the random peer IDs
+   * determines whose member list the promotion uses.
    */
   @Test
   void aReplicaThatLagsBehindARemovalDoesNotBringTheMemberBack() {

@@ -104,7 +104,10 @@ class CheckpointTransferTest {
     return assertInstanceOf(RequestException.class, e.getCause());
   }
 
-  /** Simulates a cluster that has rolled back its log past the staged checkpoint. */
+  /**
+   * Simulates a cluster that has rolled back entries contained in a checkpoint that was downloaded
+   * but not yet installed.
+   */
   @Test
   void rejectsAndDiscardsACheckpointFromADivergedHistory() throws Exception {
     fetched(fetcher());
@@ -146,7 +149,8 @@ class CheckpointTransferTest {
     assertComplete(staged);
     assertTrue(fetcher.stats().retries() >= 1);
     assertEquals(2, reads("000001.sst"), source.reads.toString());
-    // Nothing is delivered twice, and only what was in flight is sent twice.
+    // The receiver gets each byte exactly once, and the sender resends only the bytes that were in
+    // flight.
     assertEquals(staged.manifest().totalBytes(), source.bytes());
     long sentTwice = sender.checkpoints().bytesSent() - staged.manifest().totalBytes();
     assertTrue(sentTwice < SampleState.LARGE_BYTES, "sent twice: " + sentTwice);

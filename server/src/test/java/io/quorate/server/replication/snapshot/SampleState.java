@@ -24,7 +24,10 @@ final class SampleState implements CheckpointFactory {
   /** The name of a file for which manifests list a wrong checksum, or empty for none. */
   volatile String damaged = "";
 
-  /** The number of checkpoints, counted from the first, whose manifest has the wrong checksum. */
+  /**
+   * The number of initial checkpoints whose manifest lists a wrong checksum for the {@link
+   * #damaged} file.
+   */
   volatile int timesDamaged = Integer.MAX_VALUE;
 
   /** The size of the only search index file; 0 means no index. */

@@ -247,7 +247,8 @@ class ReadServiceTest {
   void fallsBackToReadIndexIfTheLeaseExpiresDuringTheRead() {
     confirmOnce();
     nanos.addAndGet(100 * MS);
-    // Advance to 180 ms after the round was sent, exactly 0.9 times the election timeout.
+    // Advance the clock to the moment the leader lease expires: 180 ms (0.9 times the election
+    // timeout) after the leadership confirmation was sent.
     advanceClockDuringFirstRead(80 * MS);
     ResponseHeader header = get(at(Consistency.LEASE)).join().getHeader();
     assertEquals("read_index", header.getMethod());

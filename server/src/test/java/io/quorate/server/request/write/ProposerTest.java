@@ -113,7 +113,10 @@ class ProposerTest {
     assertEquals(2, second.join().term());
   }
 
-  /** A node that runs an older version would treat the entry as corrupt. */
+  /**
+   * A member that runs an older Quorate release would treat a log entry with an unknown command as
+   * corrupt.
+   */
   @Test
   void rejectsACommandThatNotAllMembersSupport() {
     group.becomeLeader(1);

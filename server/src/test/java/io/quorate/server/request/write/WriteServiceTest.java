@@ -147,7 +147,8 @@ class WriteServiceTest {
     long first = ((SessionOperation.Open) logged.get(0)).sessionId();
     long second = ((SessionOperation.Open) logged.get(1)).sessionId();
     assertNotEquals(first, second);
-    // IDs derived from the log would not reach this value in practice.
+    // Session IDs derived from log positions would stay far below 2^32, so larger IDs must be
+    // random.
     assertTrue(Math.min(first, second) > 1L << 32, first + " and " + second);
   }
 

@@ -418,7 +418,10 @@ class DataDirectoryTest {
     }
   }
 
-  /** Creates the directory of an identity that was retired the given number of minutes ago. */
+  /**
+   * Creates the {@code old-<id>} directory that holds the data of a previous node ID, as if it had
+   * been set aside the given number of minutes ago.
+   */
   private Path createRetiredDirectory(String id, long minutesAgo) throws IOException {
     Path old = Files.createDirectories(temp.resolve("data").resolve("old-" + id));
     Files.writeString(Files.createDirectories(old.resolve("state/gen-1")).resolve("file"), "kept");
@@ -476,13 +479,14 @@ class DataDirectoryTest {
     EpochHistory read = requireNonNull(requireNonNull(record.formed()).lineage());
     assertFalse(read.modeRecorded());
     assertFalse(read.ancestors().getFirst().restored());
-    // The older version rejects unknown fields, and must still be able to start on this file.
+    // An older Quorate release rejects unknown fields, so rewriting node.json must not add any.
     var mapper = new ObjectMapper();
     assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
   }
 
   /**
-   * After a crash before the log migration, the log must still be attributed to the previous epoch.
+   * If the node crashes after entering a new epoch but before migrating its log to that epoch, the
+   * log must still be attributed to the previous epoch.
    */
   @Test
   void entersALaterEpochBeforeTheLogIsMigrated() throws IOException {

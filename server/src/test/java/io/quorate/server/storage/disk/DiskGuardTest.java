@@ -27,8 +27,8 @@ class DiskGuardTest {
   private DiskGuard guard;
 
   /**
-   * Simulates a disk with a given capacity, from which the ballast file's size is subtracted if it
-   * exists.
+   * Simulates a disk with a given capacity. The ballast file, which reserves space for emergencies,
+   * reduces the free space while it exists.
    */
   private final class FakeDisk implements UsableSpace {
     volatile long bytes = 10_000;
@@ -150,8 +150,8 @@ class DiskGuardTest {
   @Test
   void staysFullWhileTheBallastCannotBeCreated() throws IOException {
     guard.release();
-    // Block the creation of the ballast, to simulate a quota that the reported free space does not
-    // reflect.
+    // Prevent the ballast (reserved space) file from being created, to simulate a disk quota that
+    // the reported free space does not reflect.
     Path obstacle = Files.createDirectories(data.resolve("ballast.tmp").resolve("x"));
     guard.poll();
     assertEquals(DiskSpace.FULL, guard.space());

@@ -159,7 +159,10 @@ class AnalyzerVersionsTest {
     }
   }
 
-  /** The expected digest and label were computed by the code before analyzer versions existed. */
+  /**
+   * The expected state digest and index directory name come from the code as it was before text
+   * analyzers were versioned.
+   */
   @Test
   void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {
     try (var old = Engine.open(directory, StoreOptions.SMALL)) {

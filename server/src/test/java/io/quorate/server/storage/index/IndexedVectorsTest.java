@@ -185,8 +185,8 @@ class IndexedVectorsTest {
   }
 
   /**
-   * Otherwise, searches near the deleted vectors would find too few hits and fall back to brute
-   * force.
+   * If the index still included deleted vectors, searches near them would find too few hits and
+   * fall back to brute force.
    */
   @Test
   void omitsDeletedUnreachableVectors() throws IOException {

@@ -148,7 +148,10 @@ class SearchIndexesTest {
     }
   }
 
-  /** Otherwise, brute-force searches would starve the indexer that could make them unnecessary. */
+  /**
+   * The indexer must return to normal CPU priority when searches fall back to brute force.
+   * Otherwise those searches would starve it, and the index that they need would not get built.
+   */
   @Test
   @Tag("integration") // needs Linux
   void buildsAtNormalPriorityWhenSearchesMissTheIndex() {
@@ -166,11 +169,12 @@ class SearchIndexesTest {
   }
 
   /**
-   * Builds an index and then changes the state while the index is closed. The document count stays
-   * the same, because a smaller collection would get no index.
+   * Builds an index and then changes the documents while the index is closed. The document count
+   * stays the same, because a smaller collection would get no index.
    *
-   * @return the ID of a deleted document; it is far from the written ones, because a search for
-   *     those would otherwise find too few hits in the stale index and fall back to brute force
+   * @return the ID of a deleted document. It is far from the newly written vectors, so that a
+   *     search near them still finds enough hits in the stale index and does not fall back to brute
+   *     force
    */
   private String createStaleIndex() {
     String deleted;
@@ -227,7 +231,10 @@ class SearchIndexesTest {
     assertResultsAreCurrent(deleted);
   }
 
-  /** Simulates a commit just before the last step of building the index. */
+  /**
+   * Simulates a Lucene index that was committed just before the last step of its build, and checks
+   * that later starts do not have to rescan it.
+   */
   @Test
   void doesNotSweepACompleteIndexAtEveryStart() throws IOException {
     awaitIndex();

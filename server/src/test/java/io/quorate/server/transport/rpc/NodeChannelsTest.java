@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 
 class NodeChannelsTest {
   /**
-   * Without the redial, a promotion would be rejected because a member that has just restarted
-   * appears unreachable.
+   * Without a fresh connection attempt, a member that has just restarted would appear unreachable,
+   * and a promotion would be rejected.
    */
   @Test
   void theFirstCallAfterRedialReachesARestartedNode() throws Exception {

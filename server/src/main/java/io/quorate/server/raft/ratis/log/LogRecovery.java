@@ -82,21 +82,24 @@ public final class LogRecovery {
   }
 
   /**
-   * Removes the vote floor if it has been reached, and raises the stored term if the log or the
-   * floor requires it. Must run after any pending epoch change has completed, because the stored
-   * term indicates whether one is pending.
+   * Lifts the voting restriction from earlier log damage ({@link VoteFloor}) if the log has caught
+   * up, and raises the stored term if the log or that restriction requires it. Must run after any
+   * pending epoch change has completed, because the stored term indicates whether one is pending.
    *
    * @param end the last entry in the log or the last applied entry, whichever is later
    */
   public void repairMetadata(LogSummary log, TermIndex end) throws IOException {
-    // Earlier versions could lose the rename of raft-meta in a power failure.
+    // The log may have a higher term than raft-meta, because earlier Quorate versions could lose
+    // an update of that file in a power failure.
     long term = Math.max(log.term(), log.last().term());
     Optional<VoteFloor> floor = VoteFloor.read(current);
     if (floor.isPresent() && !floor.get().isAbove(end, group)) {
       VoteFloor.remove(current);
     } else if (floor.isPresent()
         && floor.get().requiredIn(group).index() == VoteFloor.UNKNOWN_INDEX) {
-      // Only an entry of a later term reaches this floor. A higher term makes the leader step down.
+      // The former end of the damaged log is unknown, so only an entry of a later term proves that
+      // the log has caught up. Raising the term makes the leader step down, which starts a new
+      // term.
       term = Math.max(term, floor.get().position().term() + 1);
     }
     if (term > log.term()) {
@@ -182,7 +185,10 @@ public final class LogRecovery {
     new VoteFloor(group.epoch(), position, cause.replace('\n', ' ')).raise(current);
   }
 
-  /** Replaces a segment with its first {@code length} bytes, and keeps the original. */
+  /**
+   * Truncates a segment to its first {@code length} bytes, and preserves the original file in
+   * {@code damaged-log/}.
+   */
   private void keepPrefix(LogSegmentFile segment, long length) throws IOException {
     if (length <= LogSegmentScan.HEADER_BYTES) {
       quarantine(segment.file());

@@ -43,14 +43,14 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
    *
    * <p>The result is always below the durable index, because the log is replayed from there after a
    * power failure, and a checkpoint must cover the first remaining entry. Below that index, a
-   * segment is purged if it is older than {@link #keepTime}, if it is beyond the operation limit,
-   * or if the log from that segment onward exceeds {@link #keepBytes} ({@link #minKeepBytes} if
-   * every member has the segment).
+   * segment is purged if it is older than {@link #keepTime}, if it ends at or before {@code
+   * operationLimitIndex}, or if the log from that segment onward exceeds {@link #keepBytes} ({@link
+   * #minKeepBytes} if every member has the segment).
    *
    * @param segments the segments in order, as returned by {@link LogSegmentFile#scan}
    * @param minMatchIndex the highest index that every member has stored, or -1 if unknown
-   * @param operationLimitIndex the highest index that is beyond the operation limit, or -1 if
-   *     unknown
+   * @param operationLimitIndex the highest index that can be purged while retaining the configured
+   *     number of operations, or -1 if unknown
    */
   long purgeUpTo(
       List<LogSegmentFile> segments,

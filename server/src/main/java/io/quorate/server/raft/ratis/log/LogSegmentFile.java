@@ -89,7 +89,7 @@ public record LogSegmentFile(
     return current.resolve("log_" + start + "-" + end);
   }
 
-  /** Renames this segment so that it is open, and returns its path. */
+  /** Renames this segment's file to mark it as open for writing, and returns the new path. */
   Path reopen() throws IOException {
     Path open = file.resolveSibling("log_inprogress_" + start);
     if (!isOpen()) {

@@ -129,7 +129,8 @@ final class LogSegmentScan {
     for (int offset = end; offset < bytes.limit(); ) {
       Optional<LogRecord> record =
           isRecordAfter(offset) ? LogRecord.read(bytes, offset) : Optional.empty();
-      // After a hole, what looks like a record may be part of a value.
+      // After an unreadable region, bytes that parse as a log record may actually be part of a
+      // user's value.
       if (record.isPresent()
           && (contiguous || record.get().position().term() <= Math.max(currentTerm, last.term()))
           && record.get().position().index() < segment.start() + offset) {
@@ -198,7 +199,8 @@ final class LogSegmentScan {
 
   private void verifyClosedSegmentEnd(int offset) throws LogDamagedException {
     long expected = segment.end().getAsLong();
-    // A power failure can undo the removal of the padding.
+    // Allow trailing zeros: a closed segment's preallocated padding can reappear after a power
+    // failure.
     if (last.index() != expected || !isZero(offset, bytes.limit())) {
       throw damaged(
           offset,
@@ -220,7 +222,10 @@ final class LogSegmentScan {
     }
   }
 
-  /** Returns whether the record at this offset is cut off or lacks a sector. */
+  /**
+   * Returns whether the record at this offset was only partially written: it extends past the end
+   * of the file, or one of its sectors is all zeros.
+   */
   private boolean isTorn(int offset) {
     Optional<LogRecord.Frame> frame = LogRecord.frame(bytes, offset);
     if (frame.isEmpty() || frame.get().endOffset() > bytes.limit()) {

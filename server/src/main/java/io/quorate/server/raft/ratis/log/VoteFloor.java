@@ -25,14 +25,17 @@ import java.util.Optional;
  */
 public record VoteFloor(long epoch, TermIndex position, String cause) {
   /**
-   * The index that is used when the end of the damaged log is unknown. Only an entry of a later
-   * term reaches such a floor.
+   * The placeholder index for a damaged log whose former end is unknown. Such a log counts as
+   * restored only once it has an entry of a later term.
    */
   public static final long UNKNOWN_INDEX = Long.MAX_VALUE;
 
   private static final String FILE = "vote-floor";
 
-  /** Reads the floor of the log in {@code current}, or returns empty if it has none. */
+  /**
+   * Reads the {@code vote-floor} file in the log directory {@code current}. Returns empty if there
+   * is none, which means that voting is not restricted by log damage.
+   */
   public static Optional<VoteFloor> read(Path current) throws IOException {
     Path file = current.resolve(FILE);
     if (!Files.exists(file)) {
@@ -47,7 +50,10 @@ public record VoteFloor(long epoch, TermIndex position, String cause) {
     }
   }
 
-  /** Durably stores this floor, unless a higher one is stored. */
+  /**
+   * Durably stores this position as the one that the damaged log must catch up to, unless a higher
+   * position is already stored.
+   */
   void raise(Path current) throws IOException {
     TermIndex highest =
         read(current)
@@ -64,8 +70,9 @@ public record VoteFloor(long epoch, TermIndex position, String cause) {
   }
 
   /**
-   * Returns the position that a log must reach in the group's current epoch. A later epoch has
-   * settled which entries survive, so nothing beyond its starting point is required.
+   * Returns the position that the damaged log must catch up to before the node may vote freely
+   * again. If a new epoch has started since the damage, the promotion has already decided which
+   * entries survive, so nothing beyond that epoch's start is required.
    */
   public TermIndex requiredIn(GroupSpec group) {
     EpochHistory history = group.lineage();

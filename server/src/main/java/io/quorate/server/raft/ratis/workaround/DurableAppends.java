@@ -69,8 +69,8 @@ public final class DurableAppends implements ServerInterceptor {
   private volatile long lastTruncationSequence;
 
   /**
-   * The sequence number up to which the log truncations caused by admitted appends have reached the
-   * disk.
+   * The sequence number of the latest AppendEntries request for which all log truncations,
+   * including those of earlier requests, are known to be on disk.
    */
   private volatile long settledSequence;
 
@@ -110,8 +110,8 @@ public final class DurableAppends implements ServerInterceptor {
             AdmittedAppend admitted = admit(append);
             verifyingCall.track(append.getServerRequest().getCallId(), admitted);
             super.onMessage(message);
-            // The reply would also show that the truncation is done, but it is lost if the stream
-            // breaks.
+            // Ask the log writer to report when the truncation is on disk. The reply to this
+            // append would show that too, but the reply is lost if the stream breaks.
             if (lastTruncationSequence > settledSequence) {
               log.afterQueuedWrites(() -> settle(admitted.sequence()));
             }

@@ -32,7 +32,8 @@ public final class ElectionTimeouts implements DivisionProperties {
   }
 
   /**
-   * Installs scalable timeouts in a division. Call before the division takes part in any election.
+   * Replaces the fixed election timeouts of a Ratis division (the local Raft member) with
+   * adjustable ones. Call before the member takes part in any election.
    */
   public static void install(RaftServer.Division division) {
     PrivateField.<DivisionProperties>replace(
@@ -40,8 +41,8 @@ public final class ElectionTimeouts implements DivisionProperties {
   }
 
   /**
-   * Sets the multiplier for the division's election timeouts, starting with the next timeout. The
-   * multiplier must be at least 1.
+   * Sets the multiplier for the local Raft member's election timeouts, starting with the next
+   * timeout. The multiplier must be at least 1.
    */
   public static void setMultiplier(RaftServer.Division division, int factor) {
     ((ElectionTimeouts) division.properties()).setMultiplier(factor);

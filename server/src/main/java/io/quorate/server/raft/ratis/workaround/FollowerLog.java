@@ -32,13 +32,14 @@ public interface FollowerLog {
   void afterQueuedWrites(Runnable task);
 
   /**
-   * Returns whether this node is still in the given term. If it is, every entry that was in the log
-   * before this call is also there when the node votes in a later term.
+   * Returns whether this node is still in the given term. If so, any vote that it casts in a later
+   * term will take into account every entry that was in the log before this call.
    */
   boolean isInTerm(long term);
 
   /**
-   * Returns a view of the division's log. The log appears empty while the division is not running.
+   * Returns a view of the local Raft member's log. The log appears empty while the member is not
+   * running.
    */
   static FollowerLog of(Supplier<RaftServer.@Nullable Division> division) {
     return new FollowerLog() {

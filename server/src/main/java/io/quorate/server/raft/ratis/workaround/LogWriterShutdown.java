@@ -18,8 +18,8 @@ public final class LogWriterShutdown {
   private LogWriterShutdown() {}
 
   /**
-   * Starts a background thread that interrupts the division's log writer once it has been told to
-   * stop. Call before the group is closed. Does not block.
+   * Starts a background thread that interrupts Ratis' log writer thread as soon as Ratis asks the
+   * writer to stop. Call before the group is closed. Does not block.
    */
   public static void interruptOnClose(RaftServer.Division division) {
     NodeThreads.platform().name("quorate-end-log").start(() -> interruptWhenIdle(division));

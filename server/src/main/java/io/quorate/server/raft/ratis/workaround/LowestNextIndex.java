@@ -9,10 +9,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Makes a follower whose log does not match the leader's request the entry after its commit index.
- * In Ratis 3.3.0 the follower requests the entry before the one that it rejected, even if that lies
- * below its own checkpoint. The leader pauses after each rejection, so it would walk back through
- * the log at ten entries per second while the follower receives nothing.
+ * Speeds up recovery from a log mismatch by having the follower ask the leader to resend everything
+ * after the follower's commit index. In Ratis 3.3.0 the follower asks only for the entry before the
+ * one that it rejected, even if that lies below its own checkpoint. The leader pauses after each
+ * rejection, so it would walk back through the log at ten entries per second while the follower
+ * receives nothing.
  *
  * <p>No upstream issue is known. Tested by {@code LowestNextIndexTest} and {@code
  * FollowerMismatchTest}.

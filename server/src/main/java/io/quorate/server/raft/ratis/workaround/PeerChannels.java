@@ -25,8 +25,8 @@ public final class PeerChannels {
   private static final Duration LEADERLESS_INTERVAL = Duration.ofMillis(20);
 
   /**
-   * The reset interval while there is a leader. A restarted peer becomes reachable within this
-   * time.
+   * How often the gRPC reconnect backoff is reset while there is a leader. A restarted peer becomes
+   * reachable within this time.
    */
   private static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
 
@@ -43,8 +43,8 @@ public final class PeerChannels {
   }
 
   /**
-   * Refreshes the channels if the reset interval has elapsed. Called every few milliseconds, always
-   * from the same thread.
+   * Updates the peers' addresses and resets their gRPC reconnect backoff if that is due. Called
+   * every few milliseconds, always from the same thread.
    */
   public void poll(long nowNanos) {
     Leadership leadership = replicator.leadership();

@@ -51,7 +51,8 @@ public final class PendingCheckpoint implements ServerInterceptor {
   /**
    * Creates the interceptor.
    *
-   * @param division a supplier of the division, or of null while it is not running
+   * @param division a supplier of the local Raft member, which returns null while the member is not
+   *     running
    * @param discard the action that deletes the fetched checkpoint ending at the given index; it may
    *     block
    */
@@ -137,7 +138,8 @@ public final class PendingCheckpoint implements ServerInterceptor {
       return;
     }
     try {
-      discard.accept(end); // first, so that no new fetch can start
+      // Delete the checkpoint before clearing Ratis' state, which lets a new download start.
+      discard.accept(end);
     } finally {
       synchronized (pending.division()) {
         pending.first().set(NONE);

@@ -25,8 +25,8 @@ import org.apache.ratis.util.TimeDuration;
  */
 public final class DurableLogQueue extends DataBlockingQueue<Task> {
   /**
-   * The original queue, which still stores the tasks because a gauge and the writer's first poll
-   * refer to it.
+   * Ratis' original queue. Tasks are still stored in it, because a Ratis metric and the writer
+   * thread's first poll hold references to it.
    */
   private final DataBlockingQueue<Task> queue;
 
@@ -50,8 +50,8 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     Object writer = PrivateField.of(log, "fileLogWorker");
     PrivateField.<DataBlockingQueue<Task>>replace(
         writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
-    // The writer may already be polling the original queue and would run its next task unwrapped,
-    // so make that task a no-op.
+    // The writer thread may already be waiting on the original queue, and would run the next task
+    // without the added fsyncs. Enqueue a no-op to be that task.
     LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), () -> {});
   }
 
@@ -157,8 +157,9 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     }
 
     /**
-     * Returns the maximum index for every task except a purge. The writer ignores the failure of a
-     * task whose index is below the last one written, which is harmless only for a purge.
+     * Returns the highest possible index for every task except a purge, so that the writer never
+     * ignores the task's failure. Ratis ignores the failure of a task whose index is below the last
+     * one written, which is harmless only for a purge.
      */
     @Override
     long getEndIndex() {

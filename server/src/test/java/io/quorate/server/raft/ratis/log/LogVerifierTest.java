@@ -303,8 +303,9 @@ class LogVerifierTest {
   }
 
   /**
-   * After any damage, either the recovered log or its vote floor reaches at least the end of the
-   * original log.
+   * After any damage, recovery must either keep the whole log or record a vote floor at or beyond
+   * the log's original end. The vote floor restricts the node's voting until its log has reached
+   * that position again.
    */
   @Test
   void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {
@@ -316,7 +317,7 @@ class LogVerifierTest {
       copy();
       List<LogSegmentFile> segments = LogSegmentFile.scan(log);
       LogSegmentFile victim = segments.get(random.nextInt(segments.size()));
-      // Zeros in the last record are a torn write by definition.
+      // Do not damage the last record, because zeros there are always treated as a torn write.
       int offset =
           random.nextInt((int) recordOffset(victim.file(), records(victim.file()) - 2) + 1);
       switch (random.nextInt(victim.isOpen() || victim.start() == 0 ? 2 : 3)) {

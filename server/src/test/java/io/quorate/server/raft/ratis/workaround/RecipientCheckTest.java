@@ -26,7 +26,10 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the check on peer "new", which has reused the address of peer "old". */
+/**
+ * Tests how peer "new" checks the recipient of incoming Raft requests after it has taken over the
+ * address of peer "old".
+ */
 class RecipientCheckTest {
   /** A Raft method descriptor. Any would do, because the check reads only the service name. */
   @SuppressWarnings("unchecked")
