@@ -171,7 +171,7 @@
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/quorate.aot</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/quorate.jar</argument>
-                <argument>io.quorate.harness.local.TrainingRun</argument>
+                <argument>io.quorate.harness.local.AotTrainingRun</argument>
                 <argument>quorate.aot</argument>
               </arguments>
             </configuration>
@@ -191,7 +191,7 @@
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/quorate.jar</argument>
-                <argument>io.quorate.cli.local.CommandTraining</argument>
+                <argument>io.quorate.cli.local.AotTrainingCommands</argument>
                 <!-- The remaining arguments are for the JVM that performs the training run. -->
                 <argument>@${project.basedir}/commands.options</argument>
                 <argument>-Xlog:aot=error</argument>

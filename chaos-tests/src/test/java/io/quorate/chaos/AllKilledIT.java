@@ -2,12 +2,12 @@ package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import org.junit.jupiter.api.Test;
 
 /** Kills all nodes simultaneously under load and checks that no acknowledged write is lost. */
 class AllKilledIT {
-  private static final int ROUNDS = Scale.of(2, 10);
+  private static final int ROUNDS = TestScale.of(2, 10);
   private static final int WRITERS = 8;
 
   @Test
@@ -15,7 +15,7 @@ class AllKilledIT {
     Cluster.named("all-killed")
         .run(
             cluster -> {
-              try (var load = Load.start(cluster.client(), WRITERS)) {
+              try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
                 for (var round = 0; round < ROUNDS; round++) {
                   load.awaitAcknowledged(200);
                   cluster.nodes().parallelStream().forEach(ClusterNode::kill);
@@ -24,7 +24,7 @@ class AllKilledIT {
                   load.awaitAcknowledged(50);
                 }
                 load.stop();
-                Report.line("killed all nodes %d times: %s", ROUNDS, load.ledger());
+                TestLog.line("killed all nodes %d times: %s", ROUNDS, load.ledger());
                 load.verify(cluster);
               }
             });

@@ -73,8 +73,8 @@ class AllNemesesIT {
       throws Exception {
     var faults = Stream.of(nemeses).map(Nemeses::named).toList();
     faults.forEach(fault -> Privileged.require(fault.toString(), fault.mechanism().missing()));
-    var random = Seed.random(name);
+    var random = TestSeed.random(name);
     var phases = FaultPhase.composed(FaultPhase.shuffled(faults, random), NODES, random);
-    new Scenario(name, NODES, Seed.value(), workloads, phases).run();
+    new Scenario(name, NODES, TestSeed.value(), workloads, phases).run();
   }
 }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.WrongClusterException;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
  * killed.
  */
 class BackupIT {
-  private static final int ROUNDS = Scale.of(1, 34);
+  private static final int ROUNDS = TestScale.of(1, 34);
   private static final int WRITERS = 4;
 
   /**
@@ -40,7 +40,7 @@ class BackupIT {
     Cluster.named("backup")
         // Throttle the copy, so that the test can kill the source node in the middle of a backup.
         // The full-scale run has more data and needs a higher rate.
-        .set("snapshot.rate_bytes_per_second", Scale.of(4, 128) + "MiB")
+        .set("snapshot.rate_bytes_per_second", TestScale.of(4, 128) + "MiB")
         // A small limit makes the node trim the change log, which would otherwise double the size
         // of each backup.
         .set("change_log.bytes", "16MiB")
@@ -49,9 +49,9 @@ class BackupIT {
 
   private void loseAllNodesAndRestore(Cluster cluster) throws Exception {
     var repository = cluster.directory().resolve("backups");
-    var quorate = new CommandLine(cluster.directory());
+    var quorate = new CliRunner(cluster.directory());
     try (var oldClient = cluster.clientBuilder().build();
-        var load = Load.start(oldClient, WRITERS, 256)) {
+        var load = BackgroundWriters.start(oldClient, WRITERS, 256)) {
       for (var round = 0; round < ROUNDS; round++) {
         for (var node : cluster.nodes()) {
           load.awaitAcknowledged(50);
@@ -76,7 +76,8 @@ class BackupIT {
       cluster.recreateClient().awaitAllServing(START_TIMEOUT);
       load.verify(cluster);
       assertThrows(WrongClusterException.class, () -> oldClient.kv().get("k"));
-      Report.line("restored %d backups; final restore %s: %s", all.size(), restored, load.ledger());
+      TestLog.line(
+          "restored %d backups; final restore %s: %s", all.size(), restored, load.ledger());
     }
   }
 
@@ -85,7 +86,7 @@ class BackupIT {
    * or fail, but every backup in the repository afterward must be restorable.
    */
   private static void killDuringBackup(
-      CommandLine quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
+      CliRunner quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
     var out = cluster.directory().resolve("interrupted").toFile();
     var backup = quorate.start(out, out, create(cluster, repository, source));
     Await.until(
@@ -95,7 +96,7 @@ class BackupIT {
         cluster::describe);
     source.kill();
     source.start();
-    Report.line("killed %s; the backup command exited with status %d", source, backup.waitFor());
+    TestLog.line("killed %s; the backup command exited with status %d", source, backup.waitFor());
     cluster.awaitAllServing(START_TIMEOUT);
   }
 

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
-import io.quorate.chaos.cluster.CommandLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class BackupTimelineIT {
     backup("prune", "--keep", "1").expect(0);
     assertEquals(good, id(backup("restore", "--in-place", "--plan", "-o=json")));
 
-    var quorate = new CommandLine(temp);
+    var quorate = new CliRunner(temp);
     var restored = "--endpoints=127.0.0.1:" + RESTORED_PORT;
     try {
       quorate
@@ -135,11 +135,11 @@ class BackupTimelineIT {
     return backup("list", "-o=json").expect(0).json();
   }
 
-  private static String id(CommandLine.Result command) {
+  private static String id(CliRunner.Result command) {
     return command.expect(0).json().get("id").asText();
   }
 
-  private CommandLine.Result backup(String subcommand, String... options) {
+  private CliRunner.Result backup(String subcommand, String... options) {
     var command = Stream.of("backup", subcommand, repository(), endpoints(), "--timeout=60s");
     return InProcessCli.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.planted.Bug;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -83,7 +83,7 @@ class BadStartIT {
         .run(
             cluster -> {
               var node = cluster.node(1);
-              try (var load = Load.start(cluster.client(), 4, 64 << 10)) {
+              try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
                 Await.until(
                     "the log is purged",
                     Cluster.TIMEOUT,

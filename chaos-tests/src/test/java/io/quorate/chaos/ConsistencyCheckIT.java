@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Damage;
-import io.quorate.chaos.fault.Tampering;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.fault.FileCorruption;
+import io.quorate.chaos.fault.StateTampering;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ResyncStatus;
@@ -39,7 +39,7 @@ class ConsistencyCheckIT {
   }
 
   private static void run(Cluster cluster) throws Exception {
-    try (var load = Load.start(cluster.client(), 2, 4096)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2, 4096)) {
       load.awaitAcknowledged(200);
       tamperWithReplicaKey(cluster);
       corruptReplicaFile(cluster);
@@ -54,7 +54,7 @@ class ConsistencyCheckIT {
     assertEquals(ScrubReport.Result.MATCH, completeScrub(cluster).result());
     var victim = cluster.followers().getFirst();
     stopAfterPersistingKey(cluster, victim);
-    Tampering.changeValue(victim.group(), KEY);
+    StateTampering.changeValue(victim.group(), KEY);
     victim.start();
     cluster.awaitAllServing();
     var found = completeScrub(cluster);
@@ -68,7 +68,7 @@ class ConsistencyCheckIT {
   private static void corruptReplicaFile(Cluster cluster) throws IOException {
     var victim = cluster.followers().getLast();
     stopAfterPersistingKey(cluster, victim);
-    var file = Damage.flipBytes(victim.data(), TABLE).getFileName().toString();
+    var file = FileCorruption.flipBytes(victim.data(), TABLE).getFileName().toString();
     victim.start();
     // The node's own reads may detect the corruption before the scrub does.
     Await.until(
@@ -82,7 +82,7 @@ class ConsistencyCheckIT {
   private static void tamperWithLeaderKey(Cluster cluster) throws IOException {
     var victim = cluster.followers().getFirst();
     stopAfterPersistingKey(cluster, victim);
-    Tampering.changeValue(victim.group(), KEY);
+    StateTampering.changeValue(victim.group(), KEY);
     victim.start();
     cluster.awaitAllServing();
     Await.until(
@@ -110,7 +110,7 @@ class ConsistencyCheckIT {
   private static void divergeReplicaDigest(Cluster cluster) throws IOException {
     var victim = cluster.followers().getFirst();
     stopAfterPersistingKey(cluster, victim);
-    Tampering.raiseVersion(victim.group(), KEY);
+    StateTampering.raiseVersion(victim.group(), KEY);
     victim.start();
     cluster.awaitAllServing();
     cluster.client().kv().put(KEY, "from now on its version differs");
@@ -168,7 +168,7 @@ class ConsistencyCheckIT {
   private static void awaitHalted(Cluster cluster, ClusterNode node, String expectedReason) {
     Await.until(node + " halts", Cluster.TIMEOUT, () -> isHalted(cluster, node), cluster::describe);
     var reason = cluster.status(node).reason().orElse("");
-    Report.line("%s", reason);
+    TestLog.line("%s", reason);
     assertTrue(reason.contains(expectedReason), reason);
   }
 

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Damage;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.fault.FileCorruption;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.NodeStatus;
 import java.io.IOException;
 import java.net.URI;
@@ -38,12 +38,12 @@ class DamagedFileIT {
   }
 
   private void damageLog(Cluster cluster) throws IOException {
-    try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       load.awaitAcknowledged(WRITES);
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
-      var file = Damage.flipBytes(node.data(), CLOSED_SEGMENT);
+      var file = FileCorruption.flipBytes(node.data(), CLOSED_SEGMENT);
       node.start();
       cluster.awaitAllServing();
       load.awaitAcknowledged(100);
@@ -65,12 +65,12 @@ class DamagedFileIT {
   }
 
   private void damageState(Cluster cluster) throws Exception {
-    try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       load.awaitAcknowledged(WRITES);
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
-      var file = Damage.flipBytes(node.data(), TABLE);
+      var file = FileCorruption.flipBytes(node.data(), TABLE);
       node.start();
       awaitHalted(cluster, node);
       assertNamesFileAndRemedy(cluster.status(node).reason().orElse(""), file, "resync");
@@ -124,7 +124,7 @@ class DamagedFileIT {
   }
 
   private static void assertNamesFileAndRemedy(String text, Path file, String advice) {
-    Report.line("%s", text);
+    TestLog.line("%s", text);
     assertTrue(
         text.contains(file.getFileName().toString()),
         () -> "the message does not name the file: " + text);

@@ -3,8 +3,8 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.cluster.CliRunner;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.harness.os.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,18 +27,19 @@ class DiskStallDrillIT {
 
   private Path directory;
   private Path data;
-  private CommandLine quorate;
+  private CliRunner quorate;
 
   @BeforeEach
   void prepare() throws Exception {
-    Privileged.require("freezing a disk in a local cluster", Privileges.missingForDisks());
+    Privileged.require(
+        "freezing a disk in a local cluster", FaultInjectionPrivileges.missingForDisks());
     directory =
         Files.createDirectories(Path.of("target", "chaos", "disk-stall-drill")).toAbsolutePath();
     data = directory.resolve("cluster");
-    quorate = new CommandLine(directory);
+    quorate = new CliRunner(directory);
   }
 
-  private CommandLine.Result quorate(List<String> arguments) {
+  private CliRunner.Result quorate(List<String> arguments) {
     return quorate.run(with(arguments, "--data", data.toString()).toArray(String[]::new));
   }
 
@@ -65,7 +66,7 @@ class DiskStallDrillIT {
 
     quorate(UP).expect(0);
     var json = quorate(with(DRILL, "-o", "json")).expect(0).json();
-    Report.line("drill disk-stall: %s", json);
+    TestLog.line("drill disk-stall: %s", json);
     assertTrue(
         json.get("passed").asBoolean() && json.get("linearizable").asBoolean(), json::toString);
     assertEquals(0, json.get("acknowledged_lost").asLong() + json.get("duplicated").asLong());

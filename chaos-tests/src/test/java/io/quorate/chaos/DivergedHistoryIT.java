@@ -87,7 +87,7 @@ class DivergedHistoryIT {
             Cluster.TIMEOUT,
             () -> statusError(node).filter(message -> message.contains(DIVERGENCE_MESSAGE)),
             cluster::describe);
-    Report.line("%s: %s", node, reason);
+    TestLog.line("%s: %s", node, reason);
     assertTrue(reason.matches("(?s).*\\b" + other + "\\b.*"), reason);
     assertThrows(
         StatusRuntimeException.class, () -> node.direct().put("k", "v", Duration.ofSeconds(1)));

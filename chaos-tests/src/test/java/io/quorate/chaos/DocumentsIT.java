@@ -9,7 +9,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.RecurringFault;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
@@ -57,18 +57,18 @@ import org.junit.jupiter.api.function.Executable;
  */
 class DocumentsIT {
   private static final int THREADS = 4;
-  private static final int KILLS = Scale.of(2, 30);
+  private static final int KILLS = TestScale.of(2, 30);
   private static final int DIMENSION = 8;
   private static final int FILLER_DOCUMENTS = 3_000;
 
   /** The number of full-text and hybrid queries that are compared across all nodes at the end. */
-  private static final int QUERIES = Scale.of(50, 1_000);
+  private static final int QUERIES = TestScale.of(50, 1_000);
 
   /**
    * The minimum number of searches that must succeed right after a write. The same minimum applies
    * to searches after a delete.
    */
-  private static final int MIN_SEARCHES = Scale.of(50, 10_000);
+  private static final int MIN_SEARCHES = TestScale.of(50, 10_000);
 
   /** The number of linearizable searches on another node that found a just-written document. */
   private final AtomicInteger found = new AtomicInteger();
@@ -89,7 +89,7 @@ class DocumentsIT {
                   CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
                       .withIndexes("by")
                       .withTextFields("text"));
-              var random = Seed.random("documents");
+              var random = TestSeed.random("documents");
               var writers = new Writer[THREADS];
               try (var kills =
                   RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
@@ -116,7 +116,7 @@ class DocumentsIT {
                 for (var writer : writers) {
                   writer.join();
                 }
-                Report.line(
+                TestLog.line(
                     "%d written documents found, %d deleted documents omitted, %d leader kills",
                     found.get(), omitted.get(), kills.injections());
               }
@@ -169,7 +169,7 @@ class DocumentsIT {
               documents.create(
                   CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN)
                       .withTextFields("text"));
-              fill(documents, Seed.random("documents"));
+              fill(documents, TestSeed.random("documents"));
               for (var node : cluster.nodes()) {
                 for (var kind : List.of("vectors", "words")) {
                   Await.until(
@@ -179,7 +179,7 @@ class DocumentsIT {
                       cluster::describe);
                 }
               }
-              try (var load = Load.start(cluster.client(), 4, 64 << 10)) {
+              try (var load = BackgroundWriters.start(cluster.client(), 4, 64 << 10)) {
                 Await.until(
                     "the start of the log is purged",
                     Cluster.TIMEOUT,
@@ -407,7 +407,7 @@ class DocumentsIT {
     assertEquals(1, results.size(), results::toString);
     results.iterator().next().stream()
         .distinct()
-        .forEach(each -> Report.line("rejected: %s", each));
+        .forEach(each -> TestLog.line("rejected: %s", each));
     cluster.awaitAllServing();
   }
 

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.chaos.cluster.CliRunner;
+import io.quorate.chaos.cluster.CliRunner.Result;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.cluster.CommandLine.Result;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.checker.history.History;
 import io.quorate.checker.history.Operation;
 import io.quorate.client.NodeStatus;
@@ -67,7 +67,7 @@ class DrillIT {
 
   private static final int BASE_PORT = 16_400;
   private static Path directory;
-  private static CommandLine quorate;
+  private static CliRunner quorate;
   private static QuorateClient client;
   private static int runs;
 
@@ -76,7 +76,7 @@ class DrillIT {
     directory =
         Files.createDirectories(
             Path.of("target", "chaos", "drill-" + ProcessHandle.current().pid()).toAbsolutePath());
-    quorate = new CommandLine(directory);
+    quorate = new CliRunner(directory);
     client =
         QuorateClient.builder()
             .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
@@ -144,7 +144,7 @@ class DrillIT {
   private static JsonNode runPassingDrill(String name) throws Exception {
     var result = drill(name);
     var json = result.expect(0).json();
-    Report.line("drill %s: %s", name, result.out().strip());
+    TestLog.line("drill %s: %s", name, result.out().strip());
     assertEquals(name, json.get("drill").asText());
     assertEquals(11, json.get("seed").asLong());
     assertTrue(
@@ -315,7 +315,8 @@ class DrillIT {
   // Returns why the partition drill cannot run on this machine. It needs real root privileges,
   // because the root user of a user namespace cannot create cgroups.
   private static Optional<String> missingForPartition() {
-    return Privileges.missingForNetworks().or(Privileges::missingForMounts);
+    return FaultInjectionPrivileges.missingForNetworks()
+        .or(FaultInjectionPrivileges::missingForMounts);
   }
 
   @Test
@@ -336,7 +337,7 @@ class DrillIT {
     assertEquals(3, runPassingDrill("rolling-restart").get("strikes").size());
     var lanReport = runPassingDrill("leader-pause");
     assertElected(lanReport);
-    Report.line(
+    TestLog.line(
         "leader-pause: gap %s ms with preset ci, %s ms with preset lan",
         ciReport.get("client_gap_ms").get("max"), lanReport.get("client_gap_ms").get("max"));
     assertTrue(ciReport.get("detected_ms").asLong() >= CI_TIMEOUT_MS, ciReport::toString);
@@ -355,7 +356,7 @@ class DrillIT {
     var ciReport = runPassingDrill("leader-kill");
     restartCluster("lan", "election.fast_failover=false");
     var lanReport = runPassingDrill("leader-kill");
-    Report.line(
+    TestLog.line(
         "leader-kill without fast failover: first write after %s ms with preset ci, %s ms with"
             + " lan",
         ciReport.get("first_write_ms"), lanReport.get("first_write_ms"));

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag(Tier.STORAGE)
 class ExactSearchIT {
   private static final int DOCUMENTS = 10_000;
-  private static final int QUERIES = Scale.of(200, 100_000);
+  private static final int QUERIES = TestScale.of(200, 100_000);
 
   /** The minimum number of changes to make while queries are running. */
   private static final int CHANGES = 40;
@@ -53,7 +53,7 @@ class ExactSearchIT {
    * The pause between writes. It limits scan cost, because a scan steps over every overwritten
    * version until RocksDB compacts it away.
    */
-  private static final Duration BETWEEN_WRITES = Duration.ofMillis(Scale.of(50, 1_000));
+  private static final Duration BETWEEN_WRITES = Duration.ofMillis(TestScale.of(50, 1_000));
 
   private record Hit(String id, double distance) {}
 
@@ -72,10 +72,10 @@ class ExactSearchIT {
   @Timeout(value = 2, unit = TimeUnit.HOURS) // the full-scale run is slow
   void exactSearchMatchesTheLogAtTheAppliedIndex() throws Exception {
     Cluster.named("exact-search")
-        .jvm(List.of("-XX:TieredStopAtLevel=" + Scale.of(1, 4)))
+        .jvm(List.of("-XX:TieredStopAtLevel=" + TestScale.of(1, 4)))
         .run(
             cluster -> {
-              var random = Seed.random("exact-search");
+              var random = TestSeed.random("exact-search");
               var documents = cluster.client().collection("documents");
               documents.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
               for (var from = 0; from < DOCUMENTS; from += 500) {
@@ -109,7 +109,7 @@ class ExactSearchIT {
               var indexes = responses.stream().map(Response::index).distinct().count();
               assertTrue(indexes > 10, "too few writes happened during the searches");
               compare(responses);
-              Report.line(
+              TestLog.line(
                   "%d responses at %d log indexes all matched the model",
                   responses.size(), indexes);
             });

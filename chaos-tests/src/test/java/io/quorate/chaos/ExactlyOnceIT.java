@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.RecurringFault;
-import io.quorate.chaos.load.Increments;
+import io.quorate.chaos.load.CounterIncrementer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that every increment is applied exactly once while leaders are repeatedly killed. */
 class ExactlyOnceIT {
-  private static final int COUNT = Scale.of(200, 10_000);
+  private static final int COUNT = TestScale.of(200, 10_000);
   private static final int THREADS = 8;
   private static final Duration BETWEEN_KILLS = Duration.ofSeconds(1);
 
@@ -25,20 +25,21 @@ class ExactlyOnceIT {
 
   @Test
   void incrementsByCompareAndSetCountOnce() throws Exception {
-    countUnderKills(Increments.byCompareAndSet(cluster.client(), "counter/cas", COUNT));
+    countUnderKills(CounterIncrementer.byCompareAndSet(cluster.client(), "counter/cas", COUNT));
   }
 
   @Test
   void incrementsByTransactionCountOnce() throws Exception {
-    countUnderKills(Increments.byTransaction(cluster.client(), "counter/transaction", COUNT));
+    countUnderKills(
+        CounterIncrementer.byTransaction(cluster.client(), "counter/transaction", COUNT));
   }
 
-  private void countUnderKills(Increments increments) throws Exception {
+  private void countUnderKills(CounterIncrementer increments) throws Exception {
     var kills = RecurringFault.start(cluster, BETWEEN_KILLS, Fault.killedLeader());
     try (kills) {
       increments.run(THREADS);
     }
-    Report.line("%d increments during %d leader kills", COUNT, kills.injections());
+    TestLog.line("%d increments during %d leader kills", COUNT, kills.injections());
     assertEquals(COUNT, increments.value());
     assertTrue(kills.injections() > 0, "inconclusive: no leader was killed during the increments");
   }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.fault.VirtualNetwork;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Election;
 import io.quorate.client.Election.Kind;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag(Tier.CONSENSUS)
 class ExplainedElectionIT {
-  private static final int INJECTIONS_PER_CAUSE = Scale.of(2, 20);
+  private static final int INJECTIONS_PER_CAUSE = TestScale.of(2, 20);
   private static final double REQUIRED_ACCURACY = 0.95;
   private static final int MEGABYTES = 256;
 
@@ -68,9 +68,9 @@ class ExplainedElectionIT {
 
   @Test
   void electionRecordIdentifiesTheInjectedFault() throws Exception {
-    Privileged.require("network partitions", Privileges.missingForNetworks());
-    Privileged.require("a hanging disk", Privileges.missingForDisks());
-    try (var network = Network.create()) {
+    Privileged.require("network partitions", FaultInjectionPrivileges.missingForNetworks());
+    Privileged.require("a hanging disk", FaultInjectionPrivileges.missingForDisks());
+    try (var network = VirtualNetwork.create()) {
       Cluster.named("explained-election")
           .site(network)
           .set("disk.min_free_bytes", "16MiB")
@@ -88,14 +88,14 @@ class ExplainedElectionIT {
     }
   }
 
-  private void injectAndVerify(Cluster cluster, Network network) throws Exception {
+  private void injectAndVerify(Cluster cluster, VirtualNetwork network) throws Exception {
     var injections = new ArrayList<Injected>();
     for (var kind : Injected.values()) {
       injections.addAll(Collections.nCopies(INJECTIONS_PER_CAUSE, kind));
     }
-    Collections.shuffle(injections, new Random(Seed.random("explained-election").nextLong()));
+    Collections.shuffle(injections, new Random(TestSeed.random("explained-election").nextLong()));
     var terms = new ArrayList<Long>();
-    try (var load = Load.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       for (var injected : injections) {
         load.awaitAcknowledged(20);
         terms.add(inject(injected, cluster, network));
@@ -116,12 +116,12 @@ class ExplainedElectionIT {
     for (var number = 0; number < injections.size(); number++) {
       var injected = injections.get(number);
       var election = recorded(cluster, terms.get(number));
-      Report.line("%s", describe(injected, election));
+      TestLog.line("%s", describe(injected, election));
       if (!injected.isIdentifiedBy(election)) {
         wrong.add(describe(injected, election));
       }
     }
-    Report.line(
+    TestLog.line(
         "%d of %d causes identified correctly",
         injections.size() - wrong.size(), injections.size());
     assertTrue(wrong.size() <= (1 - REQUIRED_ACCURACY) * injections.size(), wrong::toString);
@@ -146,7 +146,7 @@ class ExplainedElectionIT {
    * Injects the fault, heals it, and waits until the election record is final. Returns the term
    * before the fault.
    */
-  private long inject(Injected injected, Cluster cluster, Network network) throws Exception {
+  private long inject(Injected injected, Cluster cluster, VirtualNetwork network) throws Exception {
     var victim = cluster.leader();
     var term = cluster.status(victim).raft().term();
     switch (injected) {
@@ -230,7 +230,7 @@ class ExplainedElectionIT {
           },
           cluster::describe);
     } catch (AssertionError e) {
-      Report.line("the former leader did not amend %s", recorded(cluster, afterTerm));
+      TestLog.line("the former leader did not amend %s", recorded(cluster, afterTerm));
     }
   }
 }

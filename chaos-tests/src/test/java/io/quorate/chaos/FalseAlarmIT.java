@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.VirtualNetwork;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Election;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,8 +31,9 @@ class FalseAlarmIT {
 
   @Test
   void oneFalseAlarmStartsNoElectionAndManyLoseNoWrites() throws Exception {
-    Privileged.require("a firewall that refuses connections", Privileges.missingForNetworks());
-    try (var network = Network.create()) {
+    Privileged.require(
+        "a firewall that refuses connections", FaultInjectionPrivileges.missingForNetworks());
+    try (var network = VirtualNetwork.create()) {
       Cluster.named("false-alarm")
           .preset("lan")
           .site(network)
@@ -44,11 +45,11 @@ class FalseAlarmIT {
     }
   }
 
-  private static void blockOneFollower(Cluster cluster, Network network) {
+  private static void blockOneFollower(Cluster cluster, VirtualNetwork network) {
     var leader = cluster.leader();
     var blocked = cluster.followers().getFirst();
     var term = cluster.status(leader).raft().term();
-    try (var load = Load.start(cluster.client(), 4)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       network.reject(blocked, leader, leader.port());
       Await.during(
@@ -65,10 +66,10 @@ class FalseAlarmIT {
     }
   }
 
-  private static void blockAllFollowers(Cluster cluster, Network network) {
+  private static void blockAllFollowers(Cluster cluster, VirtualNetwork network) {
     var leader = cluster.leader();
     var term = cluster.status(leader).raft().term();
-    try (var load = Load.start(cluster.client(), 4)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       // Leave the followers connected to each other, because they start an early election only
       // after telling each other that the leader appears to be dead.
@@ -85,7 +86,7 @@ class FalseAlarmIT {
         load.awaitAcknowledged(20);
       }
       var terms = cluster.status(cluster.leader()).raft().term() - term;
-      Report.line(
+      TestLog.line(
           "all followers' connections refused for %d s: %d new terms",
           FAULT_DURATION.toSeconds(), terms);
       assertTrue(terms <= MAX_TERMS, () -> "too many new terms: " + terms);

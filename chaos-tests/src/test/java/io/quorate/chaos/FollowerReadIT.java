@@ -7,9 +7,9 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.RecurringFault;
+import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Consistency;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * even during faults.
  */
 class FollowerReadIT {
-  private static final int ATTEMPTS = Scale.of(600, 10_000);
+  private static final int ATTEMPTS = TestScale.of(600, 10_000);
   private static final int THREADS = 4;
   private static final double MIN_SUCCESS_RATIO = 0.3;
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
@@ -43,8 +43,8 @@ class FollowerReadIT {
 
   @Test
   void missesNoAcknowledgedWrite() throws Exception {
-    Privileged.require("reads over a lossy network", Privileges.missingForNetworks());
-    try (var network = Network.create()) {
+    Privileged.require("reads over a lossy network", FaultInjectionPrivileges.missingForNetworks());
+    try (var network = VirtualNetwork.create()) {
       var faults = faults();
       faults.put("a lossy network", lossy(network));
       Cluster.named("follower-read")
@@ -61,7 +61,7 @@ class FollowerReadIT {
     return faults;
   }
 
-  private static Fault lossy(Network network) {
+  private static Fault lossy(VirtualNetwork network) {
     return cluster -> {
       network.dropPackets(cluster.leader(), 30);
       Thread.sleep(PAUSE);
@@ -70,7 +70,7 @@ class FollowerReadIT {
   }
 
   private void readInWindows(Cluster cluster, Map<String, Fault> faults) throws Exception {
-    var random = Seed.random("follower-read");
+    var random = TestSeed.random("follower-read");
     window(cluster, "calm", ATTEMPTS / 2, random);
     for (var fault : faults.entrySet()) {
       var nemesis = RecurringFault.start(cluster, FAULT_INTERVAL, fault.getValue());
@@ -99,7 +99,7 @@ class FollowerReadIT {
     for (var thread : threads) {
       thread.join();
     }
-    Report.line(
+    TestLog.line(
         "%s: %d reads on followers, %d succeeded, %d stale",
         name, tally.tried().get(), tally.succeeded().get(), tally.stale().get());
     assertEquals(0, tally.stale().get(), "stale linearizable reads: " + name);
@@ -122,7 +122,7 @@ class FollowerReadIT {
         tally.succeeded().incrementAndGet();
         if (!seen.value().orElse("").equals(value)) {
           tally.stale().incrementAndGet();
-          Report.line(
+          TestLog.line(
               "STALE READ: %s is %s, expected %s; %s", key, seen.value(), value, seen.evidence());
         }
       } catch (QuorateException | StatusRuntimeException e) {

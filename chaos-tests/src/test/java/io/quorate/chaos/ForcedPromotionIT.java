@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
  */
 @Tag(Tier.PRIMARY)
 class ForcedPromotionIT {
-  private static final int ROUNDS = Integer.getInteger("quorate.rounds", Scale.of(2, 100));
+  private static final int ROUNDS = Integer.getInteger("quorate.rounds", TestScale.of(2, 100));
 
-  private final Random random = new Random(Seed.random("forced-promotion").nextLong());
+  private final Random random = new Random(TestSeed.random("forced-promotion").nextLong());
 
   /**
    * The expected value of each key, including writes that only the primary has. An empty value
@@ -92,7 +92,7 @@ class ForcedPromotionIT {
           rollback, key -> assertCurrentValueIsUnchanged((RolledBackKey) key, before));
       assertTrue(replication.replay(rollback).isEmpty());
       expected.forEach((key, value) -> assertEquals(value, newClient.kv().get(key).value()));
-      Report.line(
+      TestLog.line(
           "round %d: %d writes to %d keys; %s", round, writes, lost.size(), promotion.message());
     }
   }

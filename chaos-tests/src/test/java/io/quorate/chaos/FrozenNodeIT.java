@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag(Tier.CONSENSUS)
 class FrozenNodeIT {
-  private static final int CALLS = Scale.of(3_000, 20_000);
+  private static final int CALLS = TestScale.of(3_000, 20_000);
   private static final int THREADS = 4;
   private static final int EXTRA_THREADS_ALLOWED = 8;
   private static final Duration DEADLINE = Duration.ofSeconds(5);
@@ -86,7 +86,7 @@ class FrozenNodeIT {
 
   private static void report(ClusterNode node, long[] latencies) {
     var p999 = latencies[(int) (latencies.length * 0.999)] / 1_000_000;
-    Report.line(
+    TestLog.line(
         "%s frozen, %d calls: median %d us, p99.9 %d ms, worst %d ms",
         node,
         latencies.length,

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.SmallDisk;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
@@ -37,7 +37,7 @@ class FullDiskIT {
 
   @Test
   void leaderWithAFullDiskIsReplacedAndRecoversWithoutARestart() throws Exception {
-    Privileged.require("a full disk", Privileges.missingForMounts());
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
     var disks = new HashMap<ClusterNode, SmallDisk>();
     Cluster.named("full-disk")
         .set("disk.ballast_bytes", "4MiB")
@@ -49,7 +49,7 @@ class FullDiskIT {
   /** All nodes store the same data, so their disks fill up at the same time. */
   @Test
   void fullClusterAcceptsDeletesAndRecovers() throws Exception {
-    Privileged.require("full disks", Privileges.missingForMounts());
+    Privileged.require("full disks", FaultInjectionPrivileges.missingForMounts());
     Cluster.named("full-disks")
         .set("disk.ballast_bytes", "16MiB")
         .set("disk.min_free_bytes", "60MiB")
@@ -80,7 +80,7 @@ class FullDiskIT {
             kv.put("full/" + count.getAndIncrement(), value);
             return false;
           } catch (DiskFullException e) {
-            Report.line("%s after %d puts", e, count.get());
+            TestLog.line("%s after %d puts", e, count.get());
             return e.outcome() == Outcome.NOT_APPLIED;
           }
         },
@@ -111,7 +111,7 @@ class FullDiskIT {
   }
 
   private void fillAndFree(Cluster cluster, Map<ClusterNode, SmallDisk> disks) throws Exception {
-    try (var load = Load.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       load.awaitAcknowledged(50);
       var full = cluster.leader();
       var pid = full.pid();
@@ -133,7 +133,7 @@ class FullDiskIT {
           Cluster.TIMEOUT,
           () -> cluster.status(full).state() == NodeStatus.State.DISK_FULL,
           cluster::describe);
-      Report.line("%s: %s", full, cluster.status(full).reason().orElse(""));
+      TestLog.line("%s: %s", full, cluster.status(full).reason().orElse(""));
       disk.free();
       cluster.awaitAllServing();
       load.awaitAcknowledged(50);

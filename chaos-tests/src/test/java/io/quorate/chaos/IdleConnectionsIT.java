@@ -2,8 +2,8 @@ package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.load.FirstWrite;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,11 +24,11 @@ class IdleConnectionsIT {
   private static final int IDLE_CONNECTIONS = 160;
   private static final int SPARE_FILE_DESCRIPTORS = 70;
   private static final Duration ACCEPT_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(40, 10));
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(TestScale.of(40, 10));
 
   @Test
   void idleConnectionsDoNotBlockNewClientsOrElections() throws Exception {
-    Privileged.require("lowering the open file limit", Privileges.missingForMounts());
+    Privileged.require("lowering the open file limit", FaultInjectionPrivileges.missingForMounts());
     Cluster.named("idle-connections")
         .preset("lan")
         .run(IdleConnectionsIT::floodWithIdleConnections);
@@ -42,10 +42,11 @@ class IdleConnectionsIT {
         connect(node, sockets);
       }
       try (var client = cluster.clientBuilder().build()) {
-        report("a new client", FirstWrite.after(System.nanoTime(), client, MAX_WRITE_GAP));
+        report("a new client", FirstWriteTimer.after(System.nanoTime(), client, MAX_WRITE_GAP));
       }
       cluster.leader().kill();
-      report("an election", FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP));
+      report(
+          "an election", FirstWriteTimer.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP));
     } finally {
       for (var socket : sockets) {
         socket.close();
@@ -80,6 +81,6 @@ class IdleConnectionsIT {
   }
 
   private static void report(String after, Duration gap) {
-    Report.line("first write after %s: %d ms", after, gap.toMillis());
+    TestLog.line("first write after %s: %d ms", after, gap.toMillis());
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.chaos;
 
-import io.quorate.chaos.cluster.CommandLine.Result;
+import io.quorate.chaos.cluster.CliRunner.Result;
 import io.quorate.cli.Main;
 import io.quorate.cli.Terminal;
 import java.io.ByteArrayOutputStream;

@@ -138,7 +138,7 @@ class InjectedBugsIT {
         new Scenario(
                 name,
                 NODES,
-                Seed.value(),
+                TestSeed.value(),
                 workloads,
                 phases,
                 phases.isEmpty() ? UNDISTURBED_OPERATIONS : OPERATIONS,

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.NodeStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
@@ -29,13 +29,13 @@ class IsolatedLeaderIT {
 
   @Test
   void rejectsWritesAndLinearizableReadsAndReportsStalenessOfEventualReads() throws Exception {
-    Privileged.require("partitioning the leader", Privileges.missingForNetworks());
-    try (var network = Network.create()) {
+    Privileged.require("partitioning the leader", FaultInjectionPrivileges.missingForNetworks());
+    try (var network = VirtualNetwork.create()) {
       Cluster.named("isolated-leader").site(network).run(cluster -> isolate(cluster, network));
     }
   }
 
-  private void isolate(Cluster cluster, Network network) {
+  private void isolate(Cluster cluster, VirtualNetwork network) {
     var old = cluster.leader();
     cluster.client().kv().put("key", "before");
     assertEquals(
@@ -68,7 +68,7 @@ class IsolatedLeaderIT {
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
     var partitionMs = (System.nanoTime() - partitionedAt) / 1_000_000;
     var stale = old.direct().get("key", Consistency.EVENTUAL, Cluster.TIMEOUT);
-    Report.line("response header from the isolated node: %s", stale.evidence());
+    TestLog.line("response header from the isolated node: %s", stale.evidence());
     assertEquals(
         "before", stale.value().orElseThrow(), "the isolated node should return its stale value");
     assertEquals("local", stale.evidence().getMethod());
@@ -108,7 +108,7 @@ class IsolatedLeaderIT {
           return error.getOutcome() == Outcome.NOT_APPLIED;
         },
         cluster::describe);
-    Report.line(
+    TestLog.line(
         "%s were rejected %d ms after the partition, election timeout %d ms",
         requestKind, (System.nanoTime() - partitionedAt) / 1_000_000, ELECTION_TIMEOUT.toMillis());
   }

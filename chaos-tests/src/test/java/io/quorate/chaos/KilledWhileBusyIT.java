@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.Fault;
-import io.quorate.chaos.fault.PartialTransfer;
+import io.quorate.chaos.fault.InterruptedSnapshotTransfer;
 import io.quorate.chaos.fault.RecurringFault;
-import io.quorate.chaos.load.Increments;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.chaos.load.CounterIncrementer;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 /** Kills a node while it is flushing its state, or sending or receiving a full sync. */
 @Tag(Tier.STORAGE)
 class KilledWhileBusyIT {
-  private static final int KILLS = Scale.of(3, 40);
-  private static final int TRANSFERS = Scale.of(1, 12);
-  private static final int INCREMENTS = Scale.of(100, 5_000);
+  private static final int KILLS = TestScale.of(3, 40);
+  private static final int TRANSFERS = TestScale.of(1, 12);
+  private static final int INCREMENTS = TestScale.of(100, 5_000);
   private static final int VALUE_BYTES = 8 << 10;
   private static final String FULL_SYNC_LOG_LINE = "full sync from";
   private static final int STATE_BYTES = 12 << 20;
@@ -34,11 +34,11 @@ class KilledWhileBusyIT {
   }
 
   private void killWhileFlushing(Cluster cluster) throws Exception {
-    var random = Seed.random("killed-flushing");
-    var increments = Increments.byCompareAndSet(cluster.client(), "counter", INCREMENTS);
+    var random = TestSeed.random("killed-flushing");
+    var increments = CounterIncrementer.byCompareAndSet(cluster.client(), "counter", INCREMENTS);
     var kills = RecurringFault.start(cluster, Duration.ofMillis(50), killRandomNode(random));
     try (kills;
-        var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+        var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       increments.run(2);
       Await.until(
           KILLS + " kills",
@@ -47,7 +47,7 @@ class KilledWhileBusyIT {
           cluster::describe);
       kills.close();
       load.stop();
-      Report.line("killed %d times while flushing: %s", kills.injections(), load.ledger());
+      TestLog.line("killed %d times while flushing: %s", kills.injections(), load.ledger());
       load.verify(cluster);
     }
     assertEquals(INCREMENTS, increments.value());
@@ -78,16 +78,16 @@ class KilledWhileBusyIT {
   }
 
   private void killWhileTransferring(Cluster cluster) {
-    try (var bulk = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+    try (var bulk = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       bulk.awaitAcknowledged(STATE_BYTES / VALUE_BYTES);
       bulk.stop();
       killWhileTransferring(cluster, bulk);
     }
   }
 
-  private void killWhileTransferring(Cluster cluster, Load bulk) {
-    var first = Seed.random("killed-transferring").nextInt(3);
-    try (var load = Load.start(cluster.client(), 2)) {
+  private void killWhileTransferring(Cluster cluster, BackgroundWriters bulk) {
+    var first = TestSeed.random("killed-transferring").nextInt(3);
+    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       for (var transfer = first; transfer < first + TRANSFERS; transfer++) {
         var receiver = cluster.followers().getFirst();
         receiver.kill();
@@ -95,7 +95,7 @@ class KilledWhileBusyIT {
         var requestsBefore = receiver.log().count(FULL_SYNC_LOG_LINE);
         receiver.start();
         var victim = awaitKillPoint(cluster, receiver, transfer, requestsBefore);
-        Report.line("transfer to %s: killing %s", receiver, victim);
+        TestLog.line("transfer to %s: killing %s", receiver, victim);
         victim.kill();
         if (victim == receiver) {
           assertTransferInterrupted(receiver);
@@ -142,8 +142,8 @@ class KilledWhileBusyIT {
   }
 
   private static void assertTransferInterrupted(ClusterNode receiver) {
-    var bytes = PartialTransfer.bytes(receiver);
-    Report.line("the transfer to %s was interrupted after %,d bytes", receiver, bytes);
+    var bytes = InterruptedSnapshotTransfer.bytes(receiver);
+    TestLog.line("the transfer to %s was interrupted after %,d bytes", receiver, bytes);
     assertTrue(bytes > 0, "the transfer finished before it could be interrupted");
   }
 

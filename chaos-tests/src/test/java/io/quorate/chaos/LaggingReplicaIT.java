@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.Consistency;
 import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
@@ -33,9 +33,9 @@ class LaggingReplicaIT {
 
   @Test
   void lagIsReportedByBothNodesAndReadsResumeAfterCatchUp() throws Exception {
-    Privileged.require("a slow replica", Privileges.missingForNetworks());
+    Privileged.require("a slow replica", FaultInjectionPrivileges.missingForNetworks());
     Arrays.fill(VALUE, (byte) 7);
-    try (var network = Network.create()) {
+    try (var network = VirtualNetwork.create()) {
       Cluster.named("lagging-replica")
           .set("replication.max_lag", "4s")
           .set("replication.replica_timeout", "6s")
@@ -44,7 +44,7 @@ class LaggingReplicaIT {
     }
   }
 
-  private static void throttleThenPartition(Cluster cluster, Network network) {
+  private static void throttleThenPartition(Cluster cluster, VirtualNetwork network) {
     var replica = cluster.followers().getFirst();
     var reads =
         cluster
@@ -69,7 +69,7 @@ class LaggingReplicaIT {
             "lagging too far to serve reads",
             hasState(ReplicaState.LAGGING, false),
             write);
-    Report.line(
+    TestLog.line(
         "removed from read rotation with a lag of %s; estimated catch-up time %s",
         late.progress().lag(), late.progress().catchUp().map(String::valueOf).orElse("unknown"));
     awaitReaders(reads, replica, false);
@@ -82,7 +82,7 @@ class LaggingReplicaIT {
     var startNanos = System.nanoTime();
     awaitBoth(
         cluster, replica, "disconnected", hasState(ReplicaState.DISCONNECTED, false), () -> {});
-    Report.line("disconnected after %d ms", (System.nanoTime() - startNanos) / 1_000_000);
+    TestLog.line("disconnected after %d ms", (System.nanoTime() - startNanos) / 1_000_000);
     awaitReaders(reads, replica, false);
     network.heal();
     awaitBoth(

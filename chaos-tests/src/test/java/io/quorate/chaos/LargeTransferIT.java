@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 /** Tests a full sync to a new node when the state is much larger than the heap. */
 @Tag(Tier.STORAGE)
 class LargeTransferIT {
-  private static final long STATE_BYTES = Scale.of(64L << 20, 2L << 30);
+  private static final long STATE_BYTES = TestScale.of(64L << 20, 2L << 30);
   private static final int VALUE_BYTES = 64 << 10;
-  private static final Duration TIMEOUT = Duration.ofMinutes(Scale.of(2, 20));
+  private static final Duration TIMEOUT = Duration.ofMinutes(TestScale.of(2, 20));
   private static final String HEAP = "256m";
 
   @Test
@@ -31,7 +31,7 @@ class LargeTransferIT {
   }
 
   private void addNode(Cluster cluster) throws IOException {
-    try (var load = Load.start(cluster.client(), 8, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 8, VALUE_BYTES)) {
       var writes = STATE_BYTES / VALUE_BYTES;
       Await.until(
           STATE_BYTES + " bytes are written",
@@ -45,7 +45,7 @@ class LargeTransferIT {
       cluster.awaitAllServing(TIMEOUT);
       cluster.awaitEqualDigests();
       var status = cluster.status(added);
-      Report.line(
+      TestLog.line(
           "%d MiB in %d transfers to a new node with a heap of %s: %d ms, peak memory %s",
           status.traffic().checkpointBytesReceived() >> 20,
           status.traffic().fullSyncs(),

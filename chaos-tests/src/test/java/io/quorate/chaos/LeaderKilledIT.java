@@ -3,8 +3,8 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.load.FirstWrite;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.client.Election;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Repeatedly kills the leader under load and checks that no acknowledged write is lost. */
 class LeaderKilledIT {
-  private static final int KILLS = Scale.of(4, 20);
+  private static final int KILLS = TestScale.of(4, 20);
   private static final int WRITERS = 8;
 
   /**
@@ -31,18 +31,18 @@ class LeaderKilledIT {
 
   private void killRepeatedly(Cluster cluster) {
     var gaps = new ArrayList<Long>();
-    try (var load = Load.start(cluster.client(), WRITERS)) {
+    try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
       for (var kill = 1; kill <= KILLS; kill++) {
         load.awaitAcknowledged(50);
         gaps.add(killOnce(cluster, kill).toMillis());
         load.awaitAcknowledged(50);
       }
       load.stop();
-      Report.line("leader killed %d times: %s", KILLS, load.ledger());
+      TestLog.line("leader killed %d times: %s", KILLS, load.ledger());
       load.verify(cluster);
     }
     gaps.sort(null);
-    Report.line(
+    TestLog.line(
         "kill to first acknowledged write: median %d ms, worst %d ms, all %s",
         gaps.get(gaps.size() / 2), gaps.getLast(), gaps);
     assertTrue(gaps.getLast() < GENEROUS_MAX_GAP.toMillis());
@@ -53,9 +53,9 @@ class LeaderKilledIT {
     var term = cluster.status(victim).raft().term();
     var start = System.nanoTime();
     victim.kill();
-    var gap = FirstWrite.after(start, cluster.client(), GENEROUS_MAX_GAP);
+    var gap = FirstWriteTimer.after(start, cluster.client(), GENEROUS_MAX_GAP);
     var election = awaitElectionRecord(cluster, term);
-    Report.line(
+    TestLog.line(
         "kill %d: %s → %s by %s, detected %d ms, elected %d ms, unavailable %d ms, first write %d"
             + " ms (measured by the client)",
         number,

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag(Tier.CONSENSUS)
 class LockHandoverIT {
-  private static final int LEASES = Integer.getInteger("quorate.leases", Scale.of(100, 1_000));
+  private static final int LEASES = Integer.getInteger("quorate.leases", TestScale.of(100, 1_000));
   private static final int LEASES_PER_ROUND = Math.min(LEASES, 100);
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final Duration IDLE = Duration.ofSeconds(60);
@@ -51,7 +51,7 @@ class LockHandoverIT {
         Thread.sleep(IDLE);
       }
       handOver(cluster, "lock/" + round + "/");
-      Report.line(
+      TestLog.line(
           "%d leases expired under a new leader, %d locks acquired too early; microseconds from one"
               + " holder to the next: %s",
           checked, violations.size(), margins);

@@ -3,10 +3,10 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.fault.Damage;
+import io.quorate.chaos.fault.FileCorruption;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
 import java.net.URI;
@@ -45,7 +45,8 @@ class LogRecoveryIT {
               write(cluster, "majority");
               leader.kill();
               damaged.kill();
-              var file = Damage.zeroSector(damaged.group().resolve("current"), OPEN_SEGMENT);
+              var file =
+                  FileCorruption.zeroSector(damaged.group().resolve("current"), OPEN_SEGMENT);
 
               damaged.start();
               lagging.start();
@@ -113,7 +114,7 @@ class LogRecoveryIT {
     damageAllAndRun(cluster, "recover plan", "recover apply");
   }
 
-  private static CommandLine.Result quorate(Cluster cluster, String line) {
+  private static CliRunner.Result quorate(Cluster cluster, String line) {
     return InProcessCli.run((line + " --endpoints " + cluster.node(1).address()).split(" ", -1));
   }
 
@@ -123,7 +124,7 @@ class LogRecoveryIT {
     cluster.nodes().forEach(ClusterNode::kill);
     var files = new HashMap<ClusterNode, Path>();
     for (var node : cluster.nodes()) {
-      files.put(node, Damage.zeroSector(node.group().resolve("current"), OPEN_SEGMENT));
+      files.put(node, FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT));
       node.start();
     }
     files.forEach(LogRecoveryIT::awaitRecovering);
@@ -147,7 +148,7 @@ class LogRecoveryIT {
               write(cluster, "all");
               for (var node : List.of(cluster.node(2), cluster.node(1))) {
                 node.kill();
-                Damage.zeroSector(node.group().resolve("current"), OPEN_SEGMENT);
+                FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT);
                 node.start();
                 cluster.awaitAllServing();
                 cluster.awaitEqualDigests();

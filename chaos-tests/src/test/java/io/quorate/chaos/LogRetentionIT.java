@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -61,7 +61,7 @@ class LogRetentionIT {
   }
 
   private static void write(Cluster cluster, int bytes) {
-    try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       load.awaitAcknowledged(bytes / VALUE_BYTES);
     }
   }

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.cluster.CliRunner.Result;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.CommandLine.Result;
 import io.quorate.client.OperationId;
 import io.quorate.client.WriteConcern;
 import java.io.IOException;
@@ -94,7 +94,7 @@ class LostMajorityIT {
 
   private void plan() {
     var text = awaitDone("recover", "plan").out();
-    Report.line("%s", text);
+    TestLog.line("%s", text);
     assertTrue(text.contains("may be lost") && text.contains("\n  pending\n"), text);
     assertTrue(text.contains("quorate rollback show"), text);
     var plan = json("recover", "plan");

@@ -3,7 +3,7 @@ package io.quorate.chaos;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.Site;
+import io.quorate.chaos.cluster.NodePlacement;
 import io.quorate.client.WriteConcern;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +23,7 @@ class MovedNodesIT {
 
   @Test
   void nodesReconnectAfterOneOrAllAddressesChange(@TempDir Path directory) throws Exception {
-    var before = builder(directory, Site.LOOPBACK).start();
+    var before = builder(directory, NodePlacement.LOOPBACK).start();
     try {
       var moved = before.followers().getFirst();
       moved.terminate();
@@ -42,18 +42,18 @@ class MovedNodesIT {
     }
     before.close();
 
-    builder(directory, Site.LOOPBACK)
+    builder(directory, NodePlacement.LOOPBACK)
         .run(after -> awaitWriteAcknowledgedByAll(after, "all nodes have moved"));
   }
 
-  private static ClusterBuilder builder(Path directory, Site site) {
+  private static ClusterBuilder builder(Path directory, NodePlacement site) {
     return Cluster.named("moved").preset("lan").in(directory).site(site);
   }
 
-  private static Site.Location place(ClusterNode node, ClusterNode moved) {
+  private static NodePlacement.Location place(ClusterNode node, ClusterNode moved) {
     return node == moved
-        ? Site.LOOPBACK.allocate(0)
-        : new Site.Location("127.0.0.1", node.port(), List.of());
+        ? NodePlacement.LOOPBACK.allocate(0)
+        : new NodePlacement.Location("127.0.0.1", node.port(), List.of());
   }
 
   private static void awaitWriteAcknowledgedByAll(Cluster cluster, String description) {
@@ -71,7 +71,7 @@ class MovedNodesIT {
           return true;
         },
         cluster::describe);
-    Report.line(
+    TestLog.line(
         "%s: all nodes acknowledged after %d ms",
         description, (System.nanoTime() - startNanos) / 1_000_000);
   }

@@ -1,6 +1,6 @@
 package io.quorate.chaos;
 
-import io.quorate.chaos.operator.OperatorSession;
+import io.quorate.chaos.operator.SimulatedOperatorSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +12,6 @@ import org.junit.jupiter.api.Test;
 class OperatorSessionIT {
   @Test
   void operatorMistakesLoseNoDataAndProduceActionableErrors() throws Exception {
-    OperatorSession.everyStep(Seed.value()).run();
+    SimulatedOperatorSession.everyStep(TestSeed.value()).run();
   }
 }

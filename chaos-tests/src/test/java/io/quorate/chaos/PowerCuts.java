@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ final class PowerCuts {
   /** Starts one cluster and cuts its power {@code rounds} times after each of the events. */
   static void run(ClusterBuilder builder, LoopDisk.FileSystem type, int rounds, Event... events)
       throws Exception {
-    Privileged.require("power cuts on " + type, Privileges.missingForDisks(type));
+    Privileged.require("power cuts on " + type, FaultInjectionPrivileges.missingForDisks(type));
     var cuts = new PowerCuts(type);
     builder
         .set("raft.log_segment_size", "4MiB")
@@ -74,7 +74,7 @@ final class PowerCuts {
     // event.
     disks.forEach(LoopDisk::sync);
     var written = trigger(cluster, event);
-    try (var load = Load.start(cluster.client(), WRITERS)) {
+    try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
       load.awaitAcknowledged(3 * WRITERS);
 
       disks.parallelStream().forEach(LoopDisk::cutPower);
@@ -95,7 +95,7 @@ final class PowerCuts {
         assertFalse(node.log().contains("whose rename was lost"), node + " lost a segment rename");
         assertFalse(node.log().contains("raising the stored term"), node + " forgot its term");
       }
-      Report.line("%s, power cut after %s: %s", type, event, load.ledger());
+      TestLog.line("%s, power cut after %s: %s", type, event, load.ledger());
     }
   }
 

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.CommandLine;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
@@ -33,7 +33,7 @@ class PrimaryDrillIT {
 
   private final Path directory =
       Path.of("target", "chaos", "primary-drill-" + ProcessHandle.current().pid()).toAbsolutePath();
-  private final CommandLine quorate = new CommandLine(directory);
+  private final CliRunner quorate = new CliRunner(directory);
   private final QuorateClient client =
       QuorateClient.builder()
           .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
@@ -75,7 +75,8 @@ class PrimaryDrillIT {
 
   @Test
   void lostWritesOfAnAsyncPrimaryAreReportedAndReplayed() throws IOException {
-    Privileged.require("blocking replication traffic", Privileges.missingForNetworks());
+    Privileged.require(
+        "blocking replication traffic", FaultInjectionPrivileges.missingForNetworks());
     // The drill refuses to start if replicas are considered disconnected or lagging, so raise the
     // thresholds.
     up(
@@ -131,7 +132,7 @@ class PrimaryDrillIT {
             "drill run %s -o json --max-gap 60s --seed 11 --timeout 10s --history %s.jsonl"
                 .formatted(drill, drill)
                 .split(" ", -1));
-    Report.line("drill %s: %s", drill, result.out().strip());
+    TestLog.line("drill %s: %s", drill, result.out().strip());
     var json = result.expect(0).json();
     assertTrue(json.get("passed").asBoolean(), result::toString);
     assertEquals(0, json.get("duplicated").asLong());

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.PromotionResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,11 +24,11 @@ class PromotionIT {
         .primary("semi-sync")
         .run(
             cluster -> {
-              var random = new Random(Seed.random("promotion").nextLong());
+              var random = new Random(TestSeed.random("promotion").nextLong());
               var failovers = new ArrayList<PromotionResult>();
               var planned = new ArrayList<PromotionResult>();
-              try (var load = Load.start(cluster.client(), 4)) {
-                for (var round = 0; round < Scale.of(2, 50); round++) {
+              try (var load = BackgroundWriters.start(cluster.client(), 4)) {
+                for (var round = 0; round < TestScale.of(2, 50); round++) {
                   load.awaitAcknowledged(50);
                   var primary = cluster.leader();
                   var others =
@@ -51,8 +51,8 @@ class PromotionIT {
                 load.stop();
                 load.verify(cluster);
               }
-              Report.line("write unavailability after a kill: %s", times(failovers));
-              Report.line("write unavailability in planned switchovers: %s", times(planned));
+              TestLog.line("write unavailability after a kill: %s", times(failovers));
+              TestLog.line("write unavailability in planned switchovers: %s", times(planned));
             });
   }
 

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.FirstWrite;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.chaos.load.FirstWriteTimer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,7 +26,7 @@ class ReadyNodeIT {
    */
   private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(10);
 
-  private static final int ROUNDS = Scale.of(1, 20);
+  private static final int ROUNDS = TestScale.of(1, 20);
 
   @Test
   void readyNodeKeepsTheQuorumWhenAnotherNodeFails() throws Exception {
@@ -37,7 +37,7 @@ class ReadyNodeIT {
               for (var round = 1; round <= ROUNDS; round++) {
                 var restarted = cluster.followers().getFirst();
                 var lost = cluster.followers().getLast();
-                try (var load = Load.start(cluster.client(), 4)) {
+                try (var load = BackgroundWriters.start(cluster.client(), 4)) {
                   load.awaitAcknowledged(200);
                   restarted.kill();
                   load.awaitAcknowledged(200);
@@ -48,8 +48,9 @@ class ReadyNodeIT {
                       () -> isReady(restarted),
                       cluster::describe);
                   lost.kill();
-                  var gap = FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
-                  Report.line(
+                  var gap =
+                      FirstWriteTimer.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
+                  TestLog.line(
                       "round %d: first write %d ms after killing %s", round, gap.toMillis(), lost);
                   assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
                   load.stop();

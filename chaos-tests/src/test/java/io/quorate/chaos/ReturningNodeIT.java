@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,7 +44,7 @@ class ReturningNodeIT {
   void catchesUpFromTheLogAfterAShortOutage() {
     var node = cluster.followers().getFirst();
     node.kill();
-    try (var load = Load.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       load.awaitAcknowledged(100);
     }
     node.start();
@@ -70,12 +70,12 @@ class ReturningNodeIT {
         "the node should keep its ID because its votes and log are intact");
     assertTrue(after.traffic().fullSyncs() > 0, () -> "no full sync: " + after);
     assertTrue(after.traffic().checkpointBytesReceived() > 0, () -> "no bytes received: " + after);
-    Report.line("full sync of %d bytes", after.traffic().checkpointBytesReceived());
+    TestLog.line("full sync of %d bytes", after.traffic().checkpointBytesReceived());
   }
 
   private void writeUntilPurged(long index) {
     var up = cluster.nodes().stream().filter(ClusterNode::isUp).toList();
-    try (var load = Load.start(cluster.client(), 4, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
       Await.until(
           "the log before " + index + " is purged on all running nodes",
           Cluster.TIMEOUT,

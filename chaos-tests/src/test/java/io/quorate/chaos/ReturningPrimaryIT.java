@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Privileges;
 import io.quorate.chaos.fault.SmallDisk;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
@@ -47,7 +47,7 @@ class ReturningPrimaryIT {
         .set("state.flush_bytes", "1MiB")
         .run(
             cluster -> {
-              try (var load = Load.start(cluster.client(), 2)) {
+              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
                 var before = cluster.status(cluster.leader()).id();
                 var wiped = killPrimary(cluster);
@@ -181,7 +181,7 @@ class ReturningPrimaryIT {
 
   @Test
   void promotedReplicaHasEveryAcknowledgedWriteAfterAClusterWidePowerCut() throws Exception {
-    Privileged.require("power cuts", Privileges.missingForDisks());
+    Privileged.require("power cuts", FaultInjectionPrivileges.missingForDisks());
     var disks = new ArrayList<LoopDisk>();
     Cluster.named("power-cut-promotion")
         .primary("semi-sync")
@@ -193,7 +193,7 @@ class ReturningPrimaryIT {
               var primary = cluster.leader();
               var replicas = cluster.followers();
               try (var client = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build();
-                  var load = Load.start(client, 4)) {
+                  var load = BackgroundWriters.start(client, 4)) {
                 Await.until(
                     "the replicas have persisted the write quorum",
                     Duration.ofSeconds(10), // shorter than the periodic flush interval
@@ -238,7 +238,7 @@ class ReturningPrimaryIT {
         .set("replication.sync_quorum", "2")
         .run(
             cluster -> {
-              try (var load = Load.start(cluster.client(), 2)) {
+              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
                 killTwo(cluster, () -> promote(cluster));
                 load.awaitAcknowledged(50);
@@ -264,7 +264,7 @@ class ReturningPrimaryIT {
 
   @Test
   void rejectsPromotingAReplicaWithAFullDisk() throws Exception {
-    Privileged.require("a full disk", Privileges.missingForMounts());
+    Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
     var disk = new AtomicReference<SmallDisk>();
     Cluster.named("full-successor")
         .set("disk.ballast_bytes", "4MiB")
@@ -297,7 +297,7 @@ class ReturningPrimaryIT {
       cluster.client().replication().planPromotion("n3");
       return false;
     } catch (UnsafeOperationException e) {
-      Report.line("%s", e);
+      TestLog.line("%s", e);
       return e.toString().contains(expectedReason);
     }
   }

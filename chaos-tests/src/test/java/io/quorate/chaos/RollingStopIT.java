@@ -3,7 +3,7 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +18,7 @@ class RollingStopIT {
 
   private void stopEach(Cluster cluster) throws Exception {
     var gaps = new ArrayList<Long>();
-    try (var load = Load.start(cluster.client(), WRITERS)) {
+    try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
       load.awaitAcknowledged(100);
       for (var node : cluster.nodes().reversed()) {
         var wasLeader = cluster.leader() == node;
@@ -26,14 +26,14 @@ class RollingStopIT {
         node.terminate();
         load.awaitAcknowledged(20);
         gaps.add(load.longestGap().longest().toMillis());
-        Report.line(
+        TestLog.line(
             "stopped %s (leader: %s): %d ms without a write", node, wasLeader, gaps.getLast());
         node.start();
         cluster.awaitAllServing();
         load.awaitAcknowledged(20);
       }
       load.stop();
-      Report.line("rolling stop: %s, gaps %s ms", load.ledger(), gaps);
+      TestLog.line("rolling stop: %s, gaps %s ms", load.ledger(), gaps);
       assertEquals(0, load.ledger().unknownCount() + load.ledger().rejectedCount(), "failed calls");
       load.verify(cluster);
     }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
-import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.client.Bytes;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class S3BackupIT {
   @BeforeAll
   static void start() {
     cluster = Cluster.named("s3-backup").nodes(1).start();
-    var random = Seed.random("s3-backup");
+    var random = TestSeed.random("s3-backup");
     for (var i = 0; i < 12; i++) {
       var value = new byte[1 << 20];
       random.nextBytes(value);
@@ -95,7 +95,7 @@ class S3BackupIT {
     }
   }
 
-  private void roundTrip(CommandLine quorate, String repository) {
+  private void roundTrip(CliRunner quorate, String repository) {
     create(quorate, repository);
     cluster.client().kv().put("key", repository);
     var latest = create(quorate, repository);
@@ -113,7 +113,7 @@ class S3BackupIT {
     assertEquals(latest.get("digest"), restored.expect(0).json().get("digest"));
   }
 
-  private static JsonNode create(CommandLine quorate, String repository) {
+  private static JsonNode create(CliRunner quorate, String repository) {
     var endpoints = "--endpoints=" + cluster.node(1).address();
     return quorate
         .run("backup", "create", repository, endpoints, "--timeout=60s", "-o=json")
@@ -121,22 +121,22 @@ class S3BackupIT {
         .json();
   }
 
-  private static JsonNode list(CommandLine quorate, String repository) {
+  private static JsonNode list(CliRunner quorate, String repository) {
     return quorate.run("backup", "list", repository, "-o=json").expect(0).json();
   }
 
-  private static void assertFails(CommandLine quorate, String advice) {
+  private static void assertFails(CliRunner quorate, String advice) {
     var result = quorate.run("backup", "list", "s3://backups").expect(1);
     assertTrue(result.err().contains(advice), result::toString);
   }
 
   /** Returns a command line that ignores this machine's AWS profile and instance role. */
-  private CommandLine quorate(Map<String, String> variables) {
+  private CliRunner quorate(Map<String, String> variables) {
     var all = new HashMap<>(variables);
     all.putIfAbsent("AWS_EC2_METADATA_DISABLED", "true");
     all.put("AWS_CONFIG_FILE", temp.resolve("absent").toString());
     all.put("AWS_SHARED_CREDENTIALS_FILE", temp.resolve("absent").toString());
-    return new CommandLine(temp, all);
+    return new CliRunner(temp, all);
   }
 
   private static Map<String, String> with(Map<String, String> base, String name, String value) {

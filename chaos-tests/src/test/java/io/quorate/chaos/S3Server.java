@@ -1,7 +1,7 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,7 +28,7 @@ record S3Server(Process process, String endpoint) implements AutoCloseable {
    *     an empty one for HTTP
    */
   static S3Server minio(Path directory, Path certificates) throws IOException {
-    int port = Ports.block();
+    int port = PortAllocator.block();
     Path data = directory.resolve("data");
     Files.createDirectories(data.resolve("backups"));
     var minio =
@@ -53,7 +53,7 @@ record S3Server(Process process, String endpoint) implements AutoCloseable {
 
   /** Starts Garage. */
   static S3Server garage(Path directory) throws IOException {
-    int port = Ports.block();
+    int port = PortAllocator.block();
     Path config =
         Files.writeString(
             Files.createDirectories(directory).resolve("garage.toml"),

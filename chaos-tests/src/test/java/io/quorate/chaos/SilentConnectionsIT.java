@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.fault.SilentConnections;
+import io.quorate.chaos.fault.BlackholedConnections;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +25,8 @@ class SilentConnectionsIT {
 
   @Test
   void blackholedConnectionsAreReplacedWithinSeconds() throws Exception {
-    Privileged.require("blackholing connections", Privileges.missingForNetworks());
-    try (var connections = SilentConnections.create()) {
+    Privileged.require("blackholing connections", FaultInjectionPrivileges.missingForNetworks());
+    try (var connections = BlackholedConnections.create()) {
       Cluster.named("silent-connections")
           .preset("lan")
           .run(
@@ -43,7 +43,7 @@ class SilentConnectionsIT {
 
   private static void blackhole(
       Cluster cluster,
-      SilentConnections connections,
+      BlackholedConnections connections,
       String description,
       ClusterNode from,
       ClusterNode to) {
@@ -51,7 +51,7 @@ class SilentConnectionsIT {
     awaitAll(cluster, description);
   }
 
-  private static void blackholeAll(Cluster cluster, SilentConnections connections) {
+  private static void blackholeAll(Cluster cluster, BlackholedConnections connections) {
     for (var from : cluster.nodes()) {
       for (var to : cluster.nodes()) {
         if (from != to) {
@@ -62,7 +62,8 @@ class SilentConnectionsIT {
     awaitAll(cluster, "between all nodes");
   }
 
-  private static void killLeaderOfSilentFollowers(Cluster cluster, SilentConnections connections) {
+  private static void killLeaderOfSilentFollowers(
+      Cluster cluster, BlackholedConnections connections) {
     var leader = cluster.leader();
     var followers = cluster.followers();
     assertTrue(connections.blackhole(followers.getFirst(), followers.getLast()) > 0);
@@ -92,7 +93,7 @@ class SilentConnectionsIT {
           return true;
         },
         cluster::describe);
-    Report.line(
+    TestLog.line(
         "after blackholing connections %s: acknowledged at %s after %d ms",
         description, concern, (System.nanoTime() - startNanos) / 1_000_000);
   }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import java.util.Map;
@@ -35,7 +35,7 @@ class SmokeIT {
   }
 
   private static void crashUnderLoad(Cluster cluster) throws Exception {
-    try (var load = Load.start(cluster.client(), 2)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       load.awaitAcknowledged(50);
       cluster.leader().kill();
       load.awaitAcknowledged(50);

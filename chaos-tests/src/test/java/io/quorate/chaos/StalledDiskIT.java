@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.load.FirstWrite;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.client.NodeStatus;
 import java.time.Duration;
 import java.util.HashMap;
@@ -28,13 +28,13 @@ class StalledDiskIT {
    * The time limit for the first write after the disk stalls. The documented bound is 3 s, which
    * the full-scale run enforces. The default run allows more, because the machine may be busy.
    */
-  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(15, 3));
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(TestScale.of(15, 3));
 
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
   @Test
   void stalledLeaderIsReplacedAndRecoversWithoutARestart() throws Exception {
-    Privileged.require("a hanging disk", Privileges.missingForDisks());
+    Privileged.require("a hanging disk", FaultInjectionPrivileges.missingForDisks());
     Cluster.named("stalled-disk")
         .preset("lan")
         .set("disk.min_free_bytes", "16MiB")
@@ -48,7 +48,7 @@ class StalledDiskIT {
 
   @Test
   void extremelySlowDiskIsTreatedAsStalled() throws Exception {
-    Privileged.require("a slow disk", Privileges.missingForSlowDisks());
+    Privileged.require("a slow disk", FaultInjectionPrivileges.missingForSlowDisks());
     Cluster.named("slow-disk")
         .preset("lan")
         .set("disk.min_free_bytes", "16MiB")
@@ -76,22 +76,22 @@ class StalledDiskIT {
 
   private void stallTheLeader(
       Cluster cluster, String description, Consumer<ClusterNode> stall, Consumer<LoopDisk> heal) {
-    try (var load = Load.start(cluster.client(), 4)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       var stalled = cluster.leader();
       var pid = stalled.pid();
       var start = System.nanoTime();
       try {
         stall.accept(stalled);
-        var gap = FirstWrite.after(start, cluster.client(), MAX_WRITE_GAP);
-        Report.line(
+        var gap = FirstWriteTimer.after(start, cluster.client(), MAX_WRITE_GAP);
+        TestLog.line(
             "the leader's disk %s: first acknowledged write after %d ms",
             description, gap.toMillis());
         assertTrue(gap.compareTo(MAX_WRITE_GAP) < 0);
         var leader = cluster.leader();
         assertNotEquals(stalled, leader);
         awaitState(cluster, stalled, NodeStatus.State.DISK_STALLED);
-        Report.line("%s: %s", stalled, cluster.status(stalled).reason().orElse(""));
+        TestLog.line("%s: %s", stalled, cluster.status(stalled).reason().orElse(""));
         load.awaitAcknowledged(100);
       } finally {
         heal.accept(disk(stalled)); // a process on a stalled disk cannot be killed
@@ -106,7 +106,7 @@ class StalledDiskIT {
   }
 
   private void stallAFollower(Cluster cluster) {
-    try (var load = Load.start(cluster.client(), 4)) {
+    try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
       var leader = cluster.leader();
       var term = cluster.status(leader).raft().term();

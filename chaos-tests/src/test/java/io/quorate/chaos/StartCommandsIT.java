@@ -3,9 +3,9 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.chaos.cluster.CommandLine;
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.ServerProcess;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,8 +25,8 @@ class StartCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @TempDir Path tempDir;
-  private final int primaryPort = Ports.block();
-  private final int replicaPort = Ports.block();
+  private final int primaryPort = PortAllocator.block();
+  private final int replicaPort = PortAllocator.block();
   private final List<ServerProcess> servers = new ArrayList<>();
 
   @AfterEach
@@ -133,19 +133,19 @@ class StartCommandsIT {
   }
 
   private ServerProcess startServer(String line) {
-    var server = new CommandLine(tempDir).runInShell(line, tempDir.resolve("log"));
+    var server = new CliRunner(tempDir).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
   }
 
-  private CommandLine.Result quorate(String... arguments) {
+  private CliRunner.Result quorate(String... arguments) {
     return quorate(primaryPort, arguments);
   }
 
-  private CommandLine.Result quorate(int port, String... arguments) {
+  private CliRunner.Result quorate(int port, String... arguments) {
     var all = new ArrayList<>(List.of("--endpoints", "127.0.0.1:" + port));
     all.addAll(List.of(arguments));
-    return new CommandLine(tempDir).run(all.toArray(String[]::new));
+    return new CliRunner(tempDir).run(all.toArray(String[]::new));
   }
 
   private void awaitServing(int port) {

@@ -126,7 +126,7 @@ class TentativePutsIT {
             shortTimeoutKv.put("key", "lost");
           }
         });
-    Report.line("%d puts acknowledged without followers", acknowledged[0]);
+    TestLog.line("%d puts acknowledged without followers", acknowledged[0]);
     assertTrue(acknowledged[0] > 1);
     leader.kill();
     followers.forEach(ClusterNode::start);

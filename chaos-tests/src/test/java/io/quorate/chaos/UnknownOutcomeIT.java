@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a write with an unknown outcome can be resolved, and that the resolution is final. */
 class UnknownOutcomeIT {
-  private static final int ROUNDS = Scale.of(2, 10);
+  private static final int ROUNDS = TestScale.of(2, 10);
   private static final int WRITERS = 16;
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
@@ -59,7 +59,7 @@ class UnknownOutcomeIT {
         (key, applied) ->
             assertEquals(applied, kv.get(key).found(), key + " resolved: " + applied));
     var applied = resolved.values().stream().filter(each -> each).count();
-    Report.line("%d unknown outcomes resolved, %d as applied", resolved.size(), applied);
+    TestLog.line("%d unknown outcomes resolved, %d as applied", resolved.size(), applied);
     assertTrue(resolved.size() > applied, "inconclusive: no write was resolved as not applied");
   }
 

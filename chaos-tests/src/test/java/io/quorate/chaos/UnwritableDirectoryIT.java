@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.UnwritableDirectory;
-import io.quorate.chaos.load.FirstWrite;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.chaos.load.FirstWriteTimer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
  */
 @Tag(Tier.STORAGE)
 class UnwritableDirectoryIT {
-  private static final Duration FAULT_DURATION = Duration.ofSeconds(Scale.of(3, 15));
+  private static final Duration FAULT_DURATION = Duration.ofSeconds(TestScale.of(3, 15));
 
   /**
    * The time limit for the first write after the fault. The documented bound is 10 s, which the
    * full-scale run enforces. The default run allows more, because the machine may be busy.
    */
-  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(Scale.of(40, 10));
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(TestScale.of(40, 10));
 
   @SuppressWarnings("ImmutableEnumChecker") // method references without state
   private enum Part {
@@ -54,7 +54,8 @@ class UnwritableDirectoryIT {
 
   @Test
   void nodeRecoversOnceItsDirectoriesAreWritableAgain() throws Exception {
-    Privileged.require("an unwritable directory", Privileges.missingForUnwritableDirectories());
+    Privileged.require(
+        "an unwritable directory", FaultInjectionPrivileges.missingForUnwritableDirectories());
     Cluster.named("unwritable")
         .preset("lan")
         .set("state.flush_interval", "1s")
@@ -88,15 +89,15 @@ class UnwritableDirectoryIT {
             new TestCase(Part.LOG, true, false, true),
             new TestCase(Part.STATE, true, false, false),
             new TestCase(Part.EVERYTHING, true, true, false));
-    return Scale.isFull() ? all : sample;
+    return TestScale.isFull() ? all : sample;
   }
 
   private static void runTestCase(Cluster cluster, TestCase testCase) throws Exception {
     var pids = cluster.nodes().stream().map(ClusterNode::pid).toList();
     var expectedWrites = testCase.underLoad() ? 50 : 0;
-    try (var load = Load.start(cluster.client(), testCase.underLoad() ? 2 : 0)) {
+    try (var load = BackgroundWriters.start(cluster.client(), testCase.underLoad() ? 2 : 0)) {
       load.awaitAcknowledged(expectedWrites);
-      Report.line(
+      TestLog.line(
           "%s: first write after %d ms", testCase, firstWriteAfter(cluster, testCase).toMillis());
       cluster.awaitAllServing();
       load.awaitAcknowledged(expectedWrites);
@@ -122,7 +123,7 @@ class UnwritableDirectoryIT {
       }
       Thread.sleep(FAULT_DURATION);
       directories.forEach(UnwritableDirectory::close);
-      return FirstWrite.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
+      return FirstWriteTimer.after(System.nanoTime(), cluster.client(), MAX_WRITE_GAP);
     } finally {
       directories.forEach(UnwritableDirectory::close);
       if (leader.isPaused()) {

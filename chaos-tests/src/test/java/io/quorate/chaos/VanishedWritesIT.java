@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 class VanishedWritesIT {
   @RepeatedTest(2)
   void semiSyncNeverLosesAnObservedWrite(RepetitionInfo round) throws Exception {
-    var outcome = VanishedWrites.round(Seed.value() + round.getCurrentRepetition(), "semi-sync");
+    var outcome =
+        VisibleWriteLossCheck.round(TestSeed.value() + round.getCurrentRepetition(), "semi-sync");
     assertEquals(List.of(), outcome.vanished());
   }
 
@@ -27,6 +28,6 @@ class VanishedWritesIT {
    */
   @Test
   void asyncLosesObservedWrites() throws Exception {
-    assertFalse(VanishedWrites.round(Seed.value(), "async").vanished().isEmpty());
+    assertFalse(VisibleWriteLossCheck.round(TestSeed.value(), "async").vanished().isEmpty());
   }
 }

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Privileges;
-import io.quorate.chaos.fault.WallClock;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
+import io.quorate.chaos.fault.WallClockSkew;
 import io.quorate.client.Lease;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
@@ -39,20 +39,20 @@ class WallClockJumpIT {
 
   @Test
   void expiresNoLeaseAndNoSession() throws Exception {
-    Privileged.require("a wrong wall clock", Privileges.missingForClocks());
-    var clock = WallClock.compile(DIRECTORY);
+    Privileged.require("a wrong wall clock", FaultInjectionPrivileges.missingForClocks());
+    var clock = WallClockSkew.compile(DIRECTORY);
     Cluster.named("wall-clock")
         .environment(clock::environment)
         .run(cluster -> jump(cluster, clock));
   }
 
-  private void jump(Cluster cluster, WallClock clock) {
+  private void jump(Cluster cluster, WallClockSkew clock) {
     try (var idleClient = cluster.clientBuilder().build()) {
       jump(cluster, clock, idleClient);
     }
   }
 
-  private void jump(Cluster cluster, WallClock clock, QuorateClient idleClient) {
+  private void jump(Cluster cluster, WallClockSkew clock, QuorateClient idleClient) {
     var lease = cluster.client().leases().grant(TTL);
     var put = idleClient.kv().put("bound", "1", PutOptions.defaults().withLease(lease.id()));
     var sessionId = put.write().operationId().sessionId();
@@ -122,7 +122,7 @@ class WallClockJumpIT {
                 .toEpochMilli()
             - initialTime;
     var real = (System.nanoTime() - start) / 1_000_000;
-    Report.line("%s: cluster time advanced %d ms in %d ms", when, passed, real);
+    TestLog.line("%s: cluster time advanced %d ms in %d ms", when, passed, real);
     assertTrue(passed < real * 1.2 + 1_000, "cluster time jumped by " + passed + " ms");
 
     var kept = cluster.client().leases().get(state.lease().id()).orElseThrow();

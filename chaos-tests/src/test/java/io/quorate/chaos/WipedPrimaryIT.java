@@ -3,10 +3,10 @@ package io.quorate.chaos;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.CommandLine;
 import io.quorate.chaos.cluster.ServerProcess;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.net.URI;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class WipedPrimaryIT {
   @TempDir private Path root;
-  private final int port = Ports.blocks(2);
+  private final int port = PortAllocator.blocks(2);
 
   @BeforeEach
   void wipeThePrimary() {
@@ -67,14 +67,14 @@ class WipedPrimaryIT {
    */
   private ServerProcess startAsSupervisor(String environment) {
     var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";
-    return new CommandLine(root).runInShell(line.strip(), root.resolve("log"));
+    return new CliRunner(root).runInShell(line.strip(), root.resolve("log"));
   }
 
   private void quorate(String... arguments) {
     var all = Arrays.copyOf(arguments, arguments.length + 2);
     all[arguments.length] = "--data";
     all[arguments.length + 1] = root.resolve("cluster").toString();
-    new CommandLine(root).run(all).expect(0);
+    new CliRunner(root).run(all).expect(0);
   }
 
   private String awaitStatus(String text) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
@@ -58,7 +58,7 @@ class WitnessIT {
                   cluster::describe);
               assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
 
-              try (var load = Load.start(cluster.client(), 2)) {
+              try (var load = BackgroundWriters.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
                 for (var i = 0; i < 2; i++) { // fail over and fail back
                   var killed = killLeader(cluster);
@@ -107,7 +107,7 @@ class WitnessIT {
     witness.kill();
     var kv = cluster.client().kv().withTimeout(Duration.ofSeconds(5));
     var rejection = assertThrows(QuorateException.class, () -> kv.put("key", "value"));
-    Report.line("%s", rejection);
+    TestLog.line("%s", rejection);
     assertTrue(rejection.toString().contains(replica.name()), rejection::toString);
     assertTrue(rejection.toString().contains(witness.name()), rejection::toString);
     replica.start();

@@ -13,11 +13,11 @@ final class AcknowledgedWriteIndex {
   private final List<Operation> writes;
   private final Operation[] newest;
   private final Operation[] latest;
-  private final Writers writers;
+  private final WriteOrder writers;
 
   /** Builds the index from all operations on one key. */
   AcknowledgedWriteIndex(List<Operation> operations) {
-    writers = new Writers(operations);
+    writers = new WriteOrder(operations);
     writes =
         operations.stream()
             .filter(each -> each.ok() && each.mutates())
@@ -27,7 +27,7 @@ final class AcknowledgedWriteIndex {
     latest = new Operation[writes.size()];
     for (var i = 0; i < newest.length; i++) {
       var write = writes.get(i);
-      newest[i] = i == 0 ? write : Writers.newer(newest[i - 1], write);
+      newest[i] = i == 0 ? write : WriteOrder.newer(newest[i - 1], write);
       latest[i] = i == 0 || write.invokedAt() > latest[i - 1].invokedAt() ? write : latest[i - 1];
     }
   }

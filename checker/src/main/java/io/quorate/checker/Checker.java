@@ -20,15 +20,15 @@ public interface Checker {
    */
   static List<Checker> all(InitialState initial) {
     return List.of(
-        new LinearizableRegisters(initial),
-        new AcknowledgedWrites(),
-        new SessionGuarantees(),
-        new BoundedStaleness(),
-        new Counters(initial),
-        new BankTotals(),
-        new ListAppend(),
-        new LeaseExclusion(),
-        new ScanPages(),
-        new ChangeFeeds());
+        new LinearizabilityChecker(initial),
+        new LostWriteChecker(),
+        new SessionGuaranteeChecker(),
+        new BoundedStalenessChecker(),
+        new CounterChecker(initial),
+        new BankChecker(),
+        new ListAppendChecker(),
+        new MutualExclusionChecker(),
+        new ScanSnapshotChecker(),
+        new ChangeFeedChecker());
   }
 }

@@ -3,10 +3,10 @@
  * covers one guarantee, ignores unrelated operations, and explains each violation in a sentence.
  * Checkers are stateless and start no threads.
  *
- * <p>{@link io.quorate.checker.LinearizableRegisters} is exact. For each key, {@code VersionClaims}
- * checks the versions in the responses, {@code Register} encodes the states as integers (using
- * versions where available), and {@code RegisterSearch} finds a linearization, proves that none
- * exists, or reports "unknown" when it exceeds its budget.
+ * <p>{@link io.quorate.checker.LinearizabilityChecker} is exact. For each key, {@code
+ * VersionConsistencyCheck} checks the versions in the responses, {@code RegisterHistory} encodes
+ * the states as integers (using versions where available), and {@code LinearizationSearch} finds a
+ * linearization, proves that none exists, or reports "unknown" when it exceeds its budget.
  *
  * <p>The other checkers look for definite violations of their own guarantee and describe them in
  * its terms. They report no false positives, but on histories without versions they may miss

@@ -1,8 +1,8 @@
 package io.quorate.checker;
 
-import io.quorate.checker.history.Details;
 import io.quorate.checker.history.History;
 import io.quorate.checker.history.Operation;
+import io.quorate.checker.history.OperationDetails;
 import io.quorate.checker.history.Outcome;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Version;
@@ -71,12 +71,23 @@ final class HistoryBuilder {
     var line = operations.size() + 1;
     operations.add(
         new Operation(
-            "test", line, f, key, argument, result, outcome, from, to, line, line, Details.NONE));
+            "test",
+            line,
+            f,
+            key,
+            argument,
+            result,
+            outcome,
+            from,
+            to,
+            line,
+            line,
+            OperationDetails.NONE));
     return this;
   }
 
   /** Replaces the details of the last operation. */
-  private HistoryBuilder with(Details details) {
+  private HistoryBuilder with(OperationDetails details) {
     var last = operations.remove(operations.size() - 1);
     operations.add(
         new Operation(
@@ -95,7 +106,7 @@ final class HistoryBuilder {
     return this;
   }
 
-  private Details last() {
+  private OperationDetails last() {
     return operations.get(operations.size() - 1).details();
   }
 
@@ -118,7 +129,7 @@ final class HistoryBuilder {
   private HistoryBuilder versions(@Nullable Version version, @Nullable Version expected) {
     var d = last();
     return with(
-        new Details(
+        new OperationDetails(
             version,
             expected,
             null,
@@ -135,23 +146,25 @@ final class HistoryBuilder {
   HistoryBuilder session(String name, String consistency) {
     var d = last();
     return with(
-        new Details(
+        new OperationDetails(
             d.version(), null, null, name, consistency, null, null, null, null, null, null));
   }
 
   HistoryBuilder staleness(long ms) {
     var d = last();
     return with(
-        new Details(
+        new OperationDetails(
             d.version(), null, null, d.session(), "bounded", ms, null, null, null, null, null));
   }
 
   HistoryBuilder fenced(@Nullable Long fence, @Nullable Long until) {
-    return with(new Details(null, null, null, null, null, null, fence, until, null, null, null));
+    return with(
+        new OperationDetails(null, null, null, null, null, null, fence, until, null, null, null));
   }
 
   HistoryBuilder page(String scan, long index) {
-    return with(new Details(null, null, null, null, null, null, null, null, index, scan, null));
+    return with(
+        new OperationDetails(null, null, null, null, null, null, null, null, index, scan, null));
   }
 
   static List<String> kinds(CheckResult report) {

@@ -3,9 +3,9 @@ package io.quorate.checker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.checker.history.Details;
 import io.quorate.checker.history.History;
 import io.quorate.checker.history.Operation;
+import io.quorate.checker.history.OperationDetails;
 import io.quorate.checker.history.Outcome;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Version;
@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class RegisterPropertyTest {
   private static final int ROUNDS = 20_000;
-  private static final LinearizableRegisters CHECKER =
-      new LinearizableRegisters(InitialState.ABSENT, 1_000_000);
+  private static final LinearizabilityChecker CHECKER =
+      new LinearizabilityChecker(InitialState.ABSENT, 1_000_000);
 
   /** Selects the operation types to generate and whether responses carry versions. */
   enum Workload {
@@ -152,8 +152,8 @@ class RegisterPropertyTest {
   }
 
   /** Creates details with the given versions, where 0 means no version. */
-  private static Details details(long version, long expected) {
-    return new Details(
+  private static OperationDetails details(long version, long expected) {
+    return new OperationDetails(
         version(version), version(expected), null, null, null, null, null, null, null, null, null);
   }
 
@@ -169,7 +169,7 @@ class RegisterPropertyTest {
       Outcome outcome,
       long from,
       long to,
-      Details details) {
+      OperationDetails details) {
     return new Operation(
         "test", number, f, "k", argument, result, outcome, from, to, number, number, details);
   }
@@ -241,7 +241,8 @@ class RegisterPropertyTest {
     }
   }
 
-  private static Operation changed(Operation operation, @Nullable Object result, Details details) {
+  private static Operation changed(
+      Operation operation, @Nullable Object result, OperationDetails details) {
     return operation(
         (int) operation.process(),
         operation.f(),

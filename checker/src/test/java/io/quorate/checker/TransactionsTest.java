@@ -44,7 +44,7 @@ class TransactionsTest {
     }
 
     CheckResult report() {
-      return new ListAppend().check(ops.history());
+      return new ListAppendChecker().check(ops.history());
     }
   }
 

@@ -28,7 +28,7 @@ class WorkloadCheckersTest {
 
   @Test
   void boundsACounterByAcknowledgedAndInvokedAdds() {
-    var checker = new Counters(InitialState.ABSENT);
+    var checker = new CounterChecker(InitialState.ABSENT);
     var ops =
         add(add(new HistoryBuilder(), 0, 1, 5, Outcome.OK), 2, Long.MAX_VALUE, 2, Outcome.INFO);
     add(add(ops, 2, 3, 100, Outcome.FAIL), 6, 7, -1, Outcome.OK);
@@ -40,7 +40,8 @@ class WorkloadCheckersTest {
   @Test
   void reportsUnknownForACounterWithUnknownInitialValue() {
     var ops = add(new HistoryBuilder(), 0, 1, 5, Outcome.OK).read(2, 3, 7L);
-    assertEquals(1, new Counters(InitialState.UNKNOWN).check(ops.history()).unknowns().size());
+    assertEquals(
+        1, new CounterChecker(InitialState.UNKNOWN).check(ops.history()).unknowns().size());
   }
 
   private static HistoryBuilder balances(
@@ -55,8 +56,8 @@ class WorkloadCheckersTest {
             balances(new HistoryBuilder(), 0, Map.of("a", 5L, "b", 5L)),
             2,
             Map.of("a", 3L, "b", 7L));
-    assertKinds(new BankTotals(), ops);
-    assertKinds(new BankTotals(), balances(ops, 4, Map.of("a", 3L, "b", 5L)), "bank-total");
+    assertKinds(new BankChecker(), ops);
+    assertKinds(new BankChecker(), balances(ops, 4, Map.of("a", 3L, "b", 5L)), "bank-total");
   }
 
   private static HistoryBuilder acquire(HistoryBuilder ops, long from, long to, long fence) {
@@ -66,8 +67,8 @@ class WorkloadCheckersTest {
   @Test
   void detectsTwoLockHolders() {
     var ops = acquire(new HistoryBuilder(), 0, 1, 1).fenced(1L, 50L);
-    assertKinds(new LeaseExclusion(), acquire(ops, 40, 51, 2).fenced(2L, 80L));
-    assertKinds(new LeaseExclusion(), acquire(ops, 60, 61, 3), "mutual-exclusion");
+    assertKinds(new MutualExclusionChecker(), acquire(ops, 40, 51, 2).fenced(2L, 80L));
+    assertKinds(new MutualExclusionChecker(), acquire(ops, 60, 61, 3), "mutual-exclusion");
   }
 
   @Test
@@ -75,18 +76,19 @@ class WorkloadCheckersTest {
     var ops =
         acquire(acquire(new HistoryBuilder(), 60, 70, 2).fenced(2L, 90L), 10, 80, 1)
             .fenced(1L, 50L);
-    assertKinds(new LeaseExclusion(), ops);
-    assertKinds(new LeaseExclusion(), acquire(ops, 75, 85, 3).fenced(3L, 84L), "mutual-exclusion");
+    assertKinds(new MutualExclusionChecker(), ops);
+    assertKinds(
+        new MutualExclusionChecker(), acquire(ops, 75, 85, 3).fenced(3L, 84L), "mutual-exclusion");
   }
 
   @Test
   void requiresIncreasingFencingTokens() {
     assertKinds(
-        new LeaseExclusion(),
+        new MutualExclusionChecker(),
         acquire(acquire(new HistoryBuilder(), 0, 1, 2), 2, 3, 1),
         "fence-order");
     assertKinds(
-        new LeaseExclusion(),
+        new MutualExclusionChecker(),
         acquire(acquire(new HistoryBuilder(), 0, 1, 2), 2, 3, 2),
         "fence-reused");
   }
@@ -95,8 +97,9 @@ class WorkloadCheckersTest {
   void detectsAWriteWithAStaleFencingToken() {
     var ops =
         new HistoryBuilder().write(0, 1, "a").fenced(1L, null).write(2, 3, "b").fenced(2L, null);
-    assertKinds(new LeaseExclusion(), ops);
-    assertKinds(new LeaseExclusion(), ops.write(4, 5, "c").fenced(1L, null), "fenced-write");
+    assertKinds(new MutualExclusionChecker(), ops);
+    assertKinds(
+        new MutualExclusionChecker(), ops.write(4, 5, "c").fenced(1L, null), "fenced-write");
   }
 
   private static HistoryBuilder page(HistoryBuilder ops, long from, long index, String... keys) {
@@ -106,13 +109,16 @@ class WorkloadCheckersTest {
 
   @Test
   void requiresOrderedScanPagesFromOneSnapshot() {
-    assertKinds(new ScanPages(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "c"));
     assertKinds(
-        new ScanPages(),
+        new ScanSnapshotChecker(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "c"));
+    assertKinds(
+        new ScanSnapshotChecker(),
         page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 8, "c"),
         "scan-not-pinned");
     assertKinds(
-        new ScanPages(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "b"), "scan-order");
+        new ScanSnapshotChecker(),
+        page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "b"),
+        "scan-order");
   }
 
   private static HistoryBuilder feed(HistoryBuilder ops, String session, long... numbers) {
@@ -125,22 +131,24 @@ class WorkloadCheckersTest {
 
   @Test
   void detectsDuplicateAndReorderedChanges() {
-    assertKinds(new ChangeFeeds(), feed(feed(new HistoryBuilder(), "a", 10, 11, 30), "a", 31, 50));
     assertKinds(
-        new ChangeFeeds(),
+        new ChangeFeedChecker(), feed(feed(new HistoryBuilder(), "a", 10, 11, 30), "a", 31, 50));
+    assertKinds(
+        new ChangeFeedChecker(),
         feed(feed(new HistoryBuilder(), "a", 10, 11), "a", 11),
         "feed-duplicate");
-    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 30, 10), "feed-order");
+    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 30, 10), "feed-order");
   }
 
   @Test
   void detectsFeedGaps() {
-    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 10, 12), "feed-gap");
-    assertKinds(new ChangeFeeds(), feed(new HistoryBuilder(), "a", 10, 31), "feed-gap");
+    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 10, 12), "feed-gap");
+    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 10, 31), "feed-gap");
     assertKinds(
-        new ChangeFeeds(),
+        new ChangeFeedChecker(),
         feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 10, 30),
         "feed-gap");
-    assertKinds(new ChangeFeeds(), feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 20));
+    assertKinds(
+        new ChangeFeedChecker(), feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 20));
   }
 }

@@ -18,7 +18,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    System.exit(runProcess(Arguments.utf8(args)));
+    System.exit(runProcess(ArgumentDecoder.utf8(args)));
   }
 
   /**
@@ -33,7 +33,7 @@ public final class Main {
 
   /** Runs one command line and returns its {@link ExitCode}. */
   public static int run(Terminal terminal, String... args) {
-    var command = FastPath.parse(terminal, args);
+    var command = FastCommandParser.parse(terminal, args);
     var code = command.isPresent() ? call(command.get(), terminal, args) : parse(terminal, args);
     if (terminal.out().checkError() && code == ExitCode.OK) { // also flushes
       terminal.err().println("quorate: failed to write all output to stdout");
@@ -45,7 +45,7 @@ public final class Main {
   private static int call(Subcommand command, Terminal terminal, String... args) {
     try {
       return command.call();
-    } catch (FastPath.FallbackException e) {
+    } catch (FastCommandParser.FallbackException e) {
       return parse(terminal, args);
     } catch (Exception e) {
       return reportFailure(e, terminal, command.output().json());
@@ -64,11 +64,11 @@ public final class Main {
     var root = new QuorateCommand(terminal);
     var line = new CommandLine(root);
     Subcommands.addTo(line, args);
-    return Numbers.addTo(line)
+    return IntegerConverters.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // @home is a value, not an argument file
         .setUsageHelpWidth(100)
-        .setExecutionStrategy(new EmptyArguments())
+        .setExecutionStrategy(new EmptyArgumentCheck())
         .setOut(new PrintWriter(terminal.out(), true, UTF_8))
         .setErr(new PrintWriter(terminal.err(), true, UTF_8))
         .setParameterExceptionHandler(new UsageErrorHandler(terminal))

@@ -64,7 +64,7 @@ public final class QuorateCommand extends CommandGroup {
   @Option(
       names = "--timeout",
       scope = ScopeType.INHERIT,
-      converter = Durations.class,
+      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Timeout for each request, including retries, such as 500ms or 1m (default: 5s).")

@@ -28,10 +28,10 @@ public abstract class Subcommand implements Callable<Integer> {
   /**
    * Returns picocli's model of this command.
    *
-   * @throws FastPath.FallbackException if the command was created without picocli
+   * @throws FastCommandParser.FallbackException if the command was created without picocli
    */
   protected final CommandSpec spec() {
-    if (spec == null) throw new FastPath.FallbackException();
+    if (spec == null) throw new FastCommandParser.FallbackException();
     return spec;
   }
 

@@ -1,6 +1,6 @@
 package io.quorate.cli;
 
-import io.quorate.text.Suggestions;
+import io.quorate.text.SpellingSuggestions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,7 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
     var word = e.getUnmatched().getFirst();
     if (word.startsWith("-")) {
       var names = spec.options().stream().flatMap(option -> Arrays.stream(option.names())).toList();
-      return "unknown option " + word + Suggestions.hint(word, names);
+      return "unknown option " + word + SpellingSuggestions.hint(word, names);
     }
     if (spec.subcommands().isEmpty()) return "unexpected argument '" + word + "'";
     return "'"
@@ -50,7 +50,7 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
         + word
         + "'"
         + suggestNested(spec, word)
-            .orElseGet(() -> Suggestions.hint(word, spec.subcommands().keySet()));
+            .orElseGet(() -> SpellingSuggestions.hint(word, spec.subcommands().keySet()));
   }
 
   /**

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Error;
@@ -143,7 +143,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
   }
 
   private static ReadReply.Builder documents(
-      View view, ReadRequest request, ReadReply.Builder reply) {
+      StateView view, ReadRequest request, ReadReply.Builder reply) {
     return switch (request.getKindCase()) {
       case LIST_COLLECTIONS ->
           reply.setCollections(view.collections(request.getListCollections(), SearchIndex.NONE));

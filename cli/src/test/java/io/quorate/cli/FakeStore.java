@@ -8,7 +8,7 @@ import io.quorate.command.OperationCodec;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.ResultCodec;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.Operation;
@@ -51,7 +51,7 @@ final class FakeStore implements AutoCloseable {
     return ResultCodec.encode(applied.getFirst().result());
   }
 
-  <T> T read(Function<View, T> reader) {
+  <T> T read(Function<StateView, T> reader) {
     try (var view = engine.view()) {
       return reader.apply(view);
     }

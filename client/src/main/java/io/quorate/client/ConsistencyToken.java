@@ -1,6 +1,6 @@
 package io.quorate.client;
 
-import io.quorate.client.internal.TokenText;
+import io.quorate.client.internal.ConsistencyTokenCodec;
 
 /**
  * Identifies a position in the cluster's history. Immutable.
@@ -41,12 +41,12 @@ public record ConsistencyToken(Bytes group, long epoch, long term, long index) {
    * @throws IllegalArgumentException if the input is not a valid token
    */
   public static ConsistencyToken parse(String text) {
-    return TokenText.parse(text);
+    return ConsistencyTokenCodec.parse(text);
   }
 
   /** Returns the protocol's {@code Token} message, encoded as base64url without padding. */
   @Override
   public String toString() {
-    return TokenText.format(this);
+    return ConsistencyTokenCodec.format(this);
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.client;
 
-import io.quorate.text.Suggestions;
+import io.quorate.text.SpellingSuggestions;
 import java.util.Collection;
 
 /** Creates exceptions for unknown names, with a suggestion of the closest valid name. */
@@ -9,7 +9,9 @@ final class UnknownNames {
 
   static IllegalArgumentException exception(String kind, String found, Collection<String> valid) {
     var suggestion =
-        Suggestions.closest(found, valid).map(name -> "did you mean \"" + name + "\"? ").orElse("");
+        SpellingSuggestions.closest(found, valid)
+            .map(name -> "did you mean \"" + name + "\"? ")
+            .orElse("");
     return new IllegalArgumentException(
         "unknown %s \"%s\"; %svalid: %s"
             .formatted(kind, found, suggestion, String.join(", ", valid)));

@@ -5,9 +5,9 @@ import io.quorate.client.LeaderChange;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationLag;
-import io.quorate.client.internal.DecodeStatus;
+import io.quorate.client.internal.StatusDecoder;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.util.Optional;
@@ -22,7 +22,7 @@ public final class EmbeddedNode implements AutoCloseable {
   private final NodeConfig config;
   private final Node node;
   private final QuorateClient client;
-  private final Resources resources;
+  private final CloseableStack resources;
 
   /**
    * Wraps a running node.
@@ -32,7 +32,7 @@ public final class EmbeddedNode implements AutoCloseable {
    * @param client a client of the node's cluster
    * @param resources the resources to release on close, including the node itself
    */
-  EmbeddedNode(NodeConfig config, Node node, QuorateClient client, Resources resources) {
+  EmbeddedNode(NodeConfig config, Node node, QuorateClient client, CloseableStack resources) {
     this.config = config;
     this.node = node;
     this.client = client;
@@ -111,7 +111,7 @@ public final class EmbeddedNode implements AutoCloseable {
    */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
-    return status.getLeaderReady() ? ReplicationLag.ZERO : DecodeStatus.lag(status);
+    return status.getLeaderReady() ? ReplicationLag.ZERO : StatusDecoder.lag(status);
   }
 
   /**

@@ -2,7 +2,7 @@ package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.server.api.StartupException;
-import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.Node;
@@ -169,7 +169,7 @@ public final class EmbeddedNodeBuilder {
    *     to do
    */
   public EmbeddedNode start() {
-    Resources resources = new Resources();
+    CloseableStack resources = new CloseableStack();
     try {
       return start(resources);
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -178,7 +178,7 @@ public final class EmbeddedNodeBuilder {
     }
   }
 
-  private EmbeddedNode start(Resources resources) throws IOException, InterruptedException {
+  private EmbeddedNode start(CloseableStack resources) throws IOException, InterruptedException {
     NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
     Node node = resources.add(new Node(config));
     String name = config.node().name();
@@ -204,7 +204,7 @@ public final class EmbeddedNodeBuilder {
     return new EmbeddedNode(config, node, client, resources);
   }
 
-  private static Path createTemporaryDirectory(Resources resources) throws IOException {
+  private static Path createTemporaryDirectory(CloseableStack resources) throws IOException {
     Path directory = Files.createTempDirectory("quorate-");
     resources.add(() -> DurableFiles.deleteTree(directory));
     return directory;

@@ -1,6 +1,6 @@
 package io.quorate.embedded;
 
-import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.CloseableStack;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -19,7 +19,7 @@ final class FreePorts {
   static Map<String, String> of(String host) throws IOException {
     Map<String, String> ports = new TreeMap<>();
     // Keep all sockets open until the end, so that the same port is not chosen twice.
-    try (Resources sockets = new Resources()) {
+    try (CloseableStack sockets = new CloseableStack()) {
       for (String key : KEYS) {
         ServerSocket socket = sockets.add(new ServerSocket());
         socket.bind(new InetSocketAddress(host, 0));

@@ -27,37 +27,37 @@ public final class RecordedOperation {
   }
 
   /** Records that the operation succeeded without returning a value. */
-  public void ok(Completion completion) {
+  public void ok(OperationCompletion completion) {
     complete("ok", false, null, completion);
   }
 
   /**
    * Records that the operation succeeded and returned a value. Null means that the key was absent.
    */
-  public void ok(@Nullable Object value, Completion completion) {
+  public void ok(@Nullable Object value, OperationCompletion completion) {
     complete("ok", true, value, completion);
   }
 
   /** Records that the operation definitely did not take effect. */
   public void fail() {
-    fail(Completion.NONE);
+    fail(OperationCompletion.NONE);
   }
 
-  public void fail(Completion completion) {
+  public void fail(OperationCompletion completion) {
     complete("fail", false, null, completion);
   }
 
   /** Records that the outcome of the operation is unknown. */
   public void info() {
-    info(Completion.NONE);
+    info(OperationCompletion.NONE);
   }
 
-  public void info(Completion completion) {
+  public void info(OperationCompletion completion) {
     complete("info", false, null, completion);
   }
 
   private void complete(
-      String type, boolean hasValue, @Nullable Object value, Completion completion) {
+      String type, boolean hasValue, @Nullable Object value, OperationCompletion completion) {
     if (recorder != null) {
       recorder.complete(process, type, f, key, hasValue, value, completion);
     }

@@ -110,8 +110,8 @@ public final class Recorder implements AutoCloseable {
    */
   public String value(byte[] bytes) {
     return options.hashValues() || bytes.length > MAX_VALUE_BYTES
-        ? BytesText.hashOf(bytes)
-        : BytesText.of(bytes);
+        ? BytesEncoder.hashOf(bytes)
+        : BytesEncoder.of(bytes);
   }
 
   /**
@@ -169,7 +169,7 @@ public final class Recorder implements AutoCloseable {
       @Nullable String key,
       boolean hasValue,
       @Nullable Object value,
-      Completion completion) {
+      OperationCompletion completion) {
     var line = line(process, type, f, key);
     if (hasValue) {
       value(line, value);
@@ -186,12 +186,12 @@ public final class Recorder implements AutoCloseable {
     var line = new StringBuilder(160);
     line.append("{\"process\":").append(process).append(",\"type\":\"").append(type);
     line.append("\",\"f\":\"").append(f).append("\",\"key\":");
-    JsonText.append(line, key);
+    JsonWriter.append(line, key);
     return line;
   }
 
   private static void value(StringBuilder line, @Nullable Object value) {
-    JsonText.append(line.append(",\"value\":"), value);
+    JsonWriter.append(line.append(",\"value\":"), value);
   }
 
   /**
@@ -200,7 +200,7 @@ public final class Recorder implements AutoCloseable {
    */
   private boolean offer(StringBuilder line) {
     if (!session.isEmpty()) {
-      JsonText.quote(line.append(",\"session\":"), session);
+      JsonWriter.quote(line.append(",\"session\":"), session);
     }
     line.append(",\"time\":").append(System.nanoTime()).append('}');
     return !closed.get() && lines.offer(line.toString());

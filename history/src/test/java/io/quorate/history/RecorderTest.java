@@ -69,7 +69,7 @@ class RecorderTest {
           }
         };
     var recorder = new Recorder(file(), "", RecorderOptions.DEFAULTS, failing);
-    recorder.invoke(OperationKind.WRITE, "a", "1").ok(Completion.NONE);
+    recorder.invoke(OperationKind.WRITE, "a", "1").ok(OperationCompletion.NONE);
     assertThrows(IOException.class, recorder::close);
   }
 

@@ -4,8 +4,8 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.quorate.command.Bytes;
-import io.quorate.command.DecodedSize;
-import io.quorate.command.Values;
+import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.ChangeSummaries;
 import io.quorate.proto.internal.v1.ChangeSummary;
@@ -105,8 +105,8 @@ public final class ChangeQuery {
   }
 
   private static long heapBytes(Change change) {
-    long values = Values.count(change.getDocument().getDocument().getMetadata());
-    return change.getSerializedSize() + values * DecodedSize.OBJECT_BYTES;
+    long values = MetadataValueOrder.count(change.getDocument().getDocument().getMetadata());
+    return change.getSerializedSize() + values * DecodedSizeEstimator.OBJECT_BYTES;
   }
 
   private static <T> List<Change> parse(

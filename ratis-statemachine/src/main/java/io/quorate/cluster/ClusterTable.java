@@ -133,18 +133,19 @@ public final class ClusterTable {
     return byTerm.descendingMap().values().stream().limit(limit).toList();
   }
 
-  public static Settings configure(Command.Configure change, Settings current, Batch batch) {
-    Settings settings = current.with(change);
+  public static ReplicatedSettings configure(
+      Command.Configure change, ReplicatedSettings current, Batch batch) {
+    ReplicatedSettings settings = current.with(change);
     Bytes stored = Bytes.wrap(ClusterCodec.encode(settings.asCommand()).toByteArray());
     batch.put(ColumnFamily.CLUSTER, Keyspace.SETTINGS_KEY, stored);
     return settings;
   }
 
-  public static Settings settings(StateReader state) {
+  public static ReplicatedSettings settings(StateReader state) {
     Bytes stored = state.get(ColumnFamily.CLUSTER, Keyspace.SETTINGS_KEY);
     return stored == null
-        ? Settings.DEFAULT
-        : Settings.DEFAULT.with(ClusterCodec.decode(parse(Configure.parser(), stored)));
+        ? ReplicatedSettings.DEFAULT
+        : ReplicatedSettings.DEFAULT.with(ClusterCodec.decode(parse(Configure.parser(), stored)));
   }
 
   public static ReplicaSet setReplicas(ReplicaSet replicas, Batch batch) {

@@ -6,7 +6,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ public final class TermHistory {
    * The number of terms reserved for each epoch. Because no term is used in two epochs, logs from
    * different epochs can be distinguished by their terms alone.
    */
-  public static final long TERMS_PER_EPOCH = Terms.PER_EPOCH;
+  public static final long TERMS_PER_EPOCH = TermFormat.PER_EPOCH;
 
   private record Start(long epoch, long term, long index) {}
 

@@ -21,10 +21,10 @@ public sealed interface Filter {
   int MAX_VALUES = 1000;
 
   default boolean matches(Fields metadata) {
-    return matches(new SortedFields(metadata));
+    return matches(new SortedMetadata(metadata));
   }
 
-  boolean matches(SortedFields metadata);
+  boolean matches(SortedMetadata metadata);
 
   /** Returns the names of the metadata fields that the filter reads. */
   default Stream<String> fields() {
@@ -95,7 +95,7 @@ public sealed interface Filter {
   /** Matches if all parts match. */
   record And(List<Filter> parts) implements Filter {
     @Override
-    public boolean matches(SortedFields metadata) {
+    public boolean matches(SortedMetadata metadata) {
       for (Filter part : parts) {
         if (!part.matches(metadata)) {
           return false;
@@ -113,7 +113,7 @@ public sealed interface Filter {
   /** Matches if at least one part matches. */
   record Or(List<Filter> parts) implements Filter {
     @Override
-    public boolean matches(SortedFields metadata) {
+    public boolean matches(SortedMetadata metadata) {
       for (Filter part : parts) {
         if (part.matches(metadata)) {
           return true;
@@ -131,7 +131,7 @@ public sealed interface Filter {
   /** Matches if the nested filter does not match. */
   record Not(Filter part) implements Filter {
     @Override
-    public boolean matches(SortedFields metadata) {
+    public boolean matches(SortedMetadata metadata) {
       return !part.matches(metadata);
     }
 
@@ -149,11 +149,11 @@ public sealed interface Filter {
    */
   record Comparison(String field, Operator operator, List<Value> values) implements Filter {
     public Comparison {
-      values = Values.sorted(values);
+      values = MetadataValueOrder.sorted(values);
     }
 
     @Override
-    public boolean matches(SortedFields metadata) {
+    public boolean matches(SortedMetadata metadata) {
       List<Value> found = metadata.values(field);
       return switch (operator) {
         case EQ, IN -> found != null && countCommon(found) > 0;
@@ -169,7 +169,9 @@ public sealed interface Filter {
       int common = 0;
       for (Value candidate : foundIsSmaller ? found : values) {
         common +=
-            Collections.binarySearch(foundIsSmaller ? values : found, candidate, Values.ORDER) >= 0
+            Collections.binarySearch(
+                        foundIsSmaller ? values : found, candidate, MetadataValueOrder.ORDER)
+                    >= 0
                 ? 1
                 : 0;
       }
@@ -183,14 +185,16 @@ public sealed interface Filter {
      */
     private boolean anyInRange(List<Value> found) {
       Value bound = values.getFirst();
-      int position = Collections.binarySearch(found, bound, Values.ORDER);
+      int position = Collections.binarySearch(found, bound, MetadataValueOrder.ORDER);
       if (position >= 0 && (operator == Operator.GTE || operator == Operator.LTE)) {
         return true;
       }
       int above = position >= 0 ? position + 1 : -position - 1;
       int below = position >= 0 ? position - 1 : above - 1;
       int next = operator == Operator.GT || operator == Operator.GTE ? above : below;
-      return next >= 0 && next < found.size() && Values.haveSameType(found.get(next), bound);
+      return next >= 0
+          && next < found.size()
+          && MetadataValueOrder.haveSameType(found.get(next), bound);
     }
 
     @Override

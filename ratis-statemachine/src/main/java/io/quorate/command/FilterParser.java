@@ -84,7 +84,7 @@ final class FilterParser {
           case IN, NIN, ALL -> value.hasList();
           default -> !value.hasList();
         };
-    List<Value> operands = Values.elements(value);
+    List<Value> operands = MetadataValueOrder.elements(value);
     if (value.hasList()) {
       values += operands.size();
     }

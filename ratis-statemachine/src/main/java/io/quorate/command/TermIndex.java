@@ -1,6 +1,6 @@
 package io.quorate.command;
 
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 
 /**
  * A position in the Raft log: the term of the leader that wrote an entry, and the entry's index.
@@ -18,6 +18,6 @@ public record TermIndex(long term, long index) implements Comparable<TermIndex> 
 
   @Override
   public String toString() {
-    return Terms.format(term) + ", index " + index;
+    return TermFormat.format(term) + ", index " + index;
   }
 }

@@ -19,14 +19,14 @@
  *       result types to {@link io.quorate.command.Result}, and list the new interface in the {@code
  *       permits} clause of {@link io.quorate.command.Command.Operation}. The compiler then reports
  *       the missing cases in {@link io.quorate.command.OperationCodec}, {@link
- *       io.quorate.command.ResultCodec}, the engine's {@code Applier}, and the server's {@code
- *       SpaceGrowth} and {@code WriteApi}. {@code CodecTest} fails until it has an example of each
- *       operation.
+ *       io.quorate.command.ResultCodec}, the engine's {@code CommandApplier}, and the server's
+ *       {@code DiskUsageClassifier} and {@code WriteApi}. {@code CodecTest} fails until it has an
+ *       example of each operation.
  *   <li><b>State.</b> Create the package {@code io.quorate.document}, which writes to a {@code
  *       Batch} and reads from a {@code StateReader}. It must not depend on other features. Effects
- *       on other features go through an interface that {@code Applier} implements, such as {@code
- *       KvEffects}. Add a constant to {@code ColumnFamily}, define its key layout in {@code
- *       Keyspace}, and increment {@code Keyspace.FORMAT}.
+ *       on other features go through an interface that {@code CommandApplier} implements, such as
+ *       {@code KvChangeListener}. Add a constant to {@code ColumnFamily}, define its key layout in
+ *       {@code Keyspace}, and increment {@code Keyspace.FORMAT}.
  *   <li><b>Reads.</b> Add a method to the engine's {@code View} for each query.
  *   <li><b>Upgrade.</b> A node halts at an entry that it cannot read. Increment {@link
  *       io.quorate.command.Entry#VERSION}, and make the leader reject the operation until all

@@ -6,8 +6,8 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.TooLargeException;
-import io.quorate.command.Values;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DocumentList;
@@ -136,7 +136,7 @@ public final class DocumentQuery {
     }
     StoredCollection collection = collection(state, request.getCollection());
     var list = DocumentList.newBuilder();
-    var size = new ReplySize();
+    var size = new ReplySizeLimit();
     for (String id : request.getIdsList()) {
       DocumentRecord record = DocumentRecord.find(state, collection.keyOf(id));
       if (record != null) {
@@ -148,7 +148,7 @@ public final class DocumentQuery {
         if (size.isTooLarge()) {
           throw new TooLargeException(
               "the documents exceed the reply limit of "
-                  + ReplySize.LIMITS
+                  + ReplySizeLimit.LIMITS
                   + "; request fewer IDs");
         }
         list.addDocuments(document);
@@ -203,7 +203,7 @@ public final class DocumentQuery {
             ? firstSortKeys(state, collection, filter, after, limit, pause)
             : firstSortKeys(state, collection, filter, order, after, limit, pause);
     var list = DocumentList.newBuilder();
-    var size = new ReplySize();
+    var size = new ReplySizeLimit();
     for (Field sortKey : found) {
       if (list.getDocumentsCount() == limit || size.isFull()) {
         list.setNextPage(query.concat(found.get(list.getDocumentsCount() - 1).toByteString()));
@@ -324,8 +324,8 @@ public final class DocumentQuery {
 
     Field sortKey(String id, Fields metadata) {
       Field.Builder sortKey = Field.newBuilder().setName(id);
-      Value found = field.isEmpty() ? null : Values.find(metadata, field);
-      List<Value> values = found == null ? List.of() : Values.elements(found);
+      Value found = field.isEmpty() ? null : MetadataValueOrder.find(metadata, field);
+      List<Value> values = found == null ? List.of() : MetadataValueOrder.elements(found);
       if (!values.isEmpty()) {
         sortKey.setValue(truncated(values.getFirst()));
       }
@@ -349,7 +349,7 @@ public final class DocumentQuery {
     public int compare(Field left, Field right) {
       int order = Boolean.compare(left.hasValue(), right.hasValue());
       if (order == 0) {
-        order = Values.ORDER.compare(left.getValue(), right.getValue());
+        order = MetadataValueOrder.ORDER.compare(left.getValue(), right.getValue());
       }
       int ids = Bytes.utf8(left.getName()).compareTo(Bytes.utf8(right.getName()));
       if (field.isEmpty()) {

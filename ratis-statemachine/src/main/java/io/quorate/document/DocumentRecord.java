@@ -3,15 +3,15 @@ package io.quorate.document;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
-import io.quorate.command.DecodedSize;
-import io.quorate.command.Values;
+import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Hash128;
-import io.quorate.store.Longs;
 import io.quorate.store.StateReader;
 import io.quorate.store.WorkBudget;
 import java.io.IOException;
@@ -49,9 +49,9 @@ record DocumentRecord(
   static DocumentRecord decode(Bytes stored) {
     byte[] header = stored.array();
     return new DocumentRecord(
-        Longs.get(header, 0),
-        Longs.get(header, 8),
-        Longs.get(header, 16),
+        BigEndianLongs.get(header, 0),
+        BigEndianLongs.get(header, 8),
+        BigEndianLongs.get(header, 16),
         Hash128.read(header, 24),
         Hash128.read(header, 24 + Hash128.BYTES),
         stored.from(HEADER_BYTES));
@@ -59,9 +59,9 @@ record DocumentRecord(
 
   Bytes encode() {
     byte[] header = new byte[HEADER_BYTES];
-    Longs.put(header, 0, version);
-    Longs.put(header, 8, createIndex);
-    Longs.put(header, 16, modifyIndex);
+    BigEndianLongs.put(header, 0, version);
+    BigEndianLongs.put(header, 8, createIndex);
+    BigEndianLongs.put(header, 16, modifyIndex);
     vectorHash.write(header, 24);
     vector.write(header, 24 + Hash128.BYTES);
     return Bytes.wrap(header).concat(metadata);
@@ -75,9 +75,9 @@ record DocumentRecord(
   long heapBytes() {
     try {
       long objects =
-          DecodedSize.objects(
+          DecodedSizeEstimator.objects(
               Fields.getDescriptor(), CodedInputStream.newInstance(metadata.array()));
-      return 3L * metadata.size() + objects * DecodedSize.OBJECT_BYTES;
+      return 3L * metadata.size() + objects * DecodedSizeEstimator.OBJECT_BYTES;
     } catch (IOException e) {
       throw new CorruptStateException("a document cannot be read: " + e.getMessage());
     }
@@ -127,7 +127,7 @@ record DocumentRecord(
       throw new CorruptStateException("a document cannot be read: " + e.getMessage());
     }
     Fields fields = selected.build();
-    budget.compare(Values.count(fields), fields.getSerializedSize());
+    budget.compare(MetadataValueOrder.count(fields), fields.getSerializedSize());
     return fields;
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.DecodedSize;
+import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.proto.v1.Highlight;
@@ -61,7 +61,7 @@ public final class DocumentSearch {
    *     later
    */
   public static SearchResult search(
-      StateReader state, SearchDocuments request, Indexes indexes, Runnable pause) {
+      StateReader state, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
     var search = new DocumentSearch(state, request);
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
@@ -108,7 +108,7 @@ public final class DocumentSearch {
     }
   }
 
-  private VectorSearch vectors(Indexes indexes, Runnable pause) {
+  private VectorSearch vectors(SearchIndexSet indexes, Runnable pause) {
     return new VectorSearch(state, collection, request, indexes, pause);
   }
 
@@ -119,7 +119,7 @@ public final class DocumentSearch {
       Function<Bytes, DocumentRecord> records,
       @Nullable TextSearch textSearch) {
     var result = SearchResult.newBuilder().setExact(exact);
-    var size = new ReplySize();
+    var size = new ReplySizeLimit();
     for (SearchHit match : found) {
       List<Highlight> excerpts =
           textSearch == null || request.getIdsOnly() ? List.of() : textSearch.excerpts(match.id());
@@ -132,12 +132,14 @@ public final class DocumentSearch {
               .build();
       hit.getHighlightsList()
           .forEach(
-              excerpt -> state.retain(3L * DecodedSize.OBJECT_BYTES * excerpt.getFragmentsCount()));
+              excerpt ->
+                  state.retain(
+                      3L * DecodedSizeEstimator.OBJECT_BYTES * excerpt.getFragmentsCount()));
       size.add(hit, hit.getDocument());
       if (size.isTooLarge()) {
         throw new InvalidCommandException(
             "the %d best documents exceed %s; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
-                .formatted(found.size(), ReplySize.LIMITS));
+                .formatted(found.size(), ReplySizeLimit.LIMITS));
       }
       result.addHits(hit);
     }

@@ -5,18 +5,18 @@ import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.Filter;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.Precondition;
 import io.quorate.command.Result;
-import io.quorate.command.Values;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.DeletedVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Longs;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,14 +38,14 @@ import org.jspecify.annotations.Nullable;
 public final class DocumentTable {
   private final Batch batch;
   private final WorkBudget budget;
-  private final DocumentEffects effects;
+  private final DocumentChangeListener effects;
   private final DeletedVersions deletedVersions;
 
   /** The names of the collections that the current log entry has dropped. */
   private final TreeSet<String> droppedNames = new TreeSet<>();
 
   /** Creates a table for the log entry that the given batch belongs to. */
-  public DocumentTable(Batch batch, DocumentEffects effects) {
+  public DocumentTable(Batch batch, DocumentChangeListener effects) {
     this.batch = batch;
     this.budget = batch.budget();
     this.effects = effects;
@@ -184,7 +184,7 @@ public final class DocumentTable {
       if (validationError != null) {
         return new Result.Rejected(Result.Reason.INVALID, validationError, 0);
       }
-      budget.decode(Values.count(document.getMetadata()));
+      budget.decode(MetadataValueOrder.count(document.getMetadata()));
       budget.vector(document.getVectorCount());
     }
     Result rejection =
@@ -364,7 +364,7 @@ public final class DocumentTable {
     }
     Filter filter = Filter.of(delete.filter());
     Set<String> filtered = filter.fields().collect(Collectors.toUnmodifiableSet());
-    int filterValues = Values.count(delete.filter());
+    int filterValues = MetadataValueOrder.count(delete.filter());
     budget.decode(filterValues);
     int deleted = 0;
     int remaining = delete.ids().size();
@@ -406,7 +406,7 @@ public final class DocumentTable {
       batch.put(
           ColumnFamily.DOCUMENT,
           Keyspace.documentCount(collection.number()),
-          Bytes.wrap(Longs.bytes(collection.documents(batch) + delta)));
+          Bytes.wrap(BigEndianLongs.bytes(collection.documents(batch) + delta)));
     }
   }
 

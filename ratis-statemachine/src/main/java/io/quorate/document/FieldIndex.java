@@ -1,15 +1,15 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.DecodedSize;
+import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.command.Filter;
 import io.quorate.command.Filter.Comparison;
-import io.quorate.command.Values;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Longs;
 import io.quorate.store.StateReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -47,9 +47,9 @@ final class FieldIndex {
   SortedSet<Bytes> keys(String id, Fields metadata) {
     var keys = new TreeSet<Bytes>();
     for (int field = 0; field < collection.options().getIndexesCount(); field++) {
-      Value found = Values.find(metadata, collection.options().getIndexes(field));
+      Value found = MetadataValueOrder.find(metadata, collection.options().getIndexes(field));
       if (found != null) {
-        for (Value element : Values.elements(found)) {
+        for (Value element : MetadataValueOrder.elements(found)) {
           keys.add(prefix(field, element).concat(Bytes.utf8(id)));
         }
       }
@@ -114,7 +114,7 @@ final class FieldIndex {
         (key, value) -> {
           Bytes id = value.bytes();
           if (found.add(id)) {
-            state.retain(DecodedSize.OBJECT_BYTES + id.size());
+            state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
           }
           return found.size() <= MAX_CANDIDATES;
         });
@@ -156,7 +156,7 @@ final class FieldIndex {
    */
   private static Bytes sortable(double number) {
     long bits = Double.doubleToLongBits(number + 0.0);
-    return Bytes.wrap(Longs.bytes(bits < 0 ? ~bits : bits ^ Long.MIN_VALUE));
+    return Bytes.wrap(BigEndianLongs.bytes(bits < 0 ? ~bits : bits ^ Long.MIN_VALUE));
   }
 
   /**

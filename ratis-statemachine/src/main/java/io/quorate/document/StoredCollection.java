@@ -3,14 +3,14 @@ package io.quorate.document;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
-import io.quorate.command.Values;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Longs;
 import io.quorate.store.StateReader;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -28,14 +28,14 @@ record StoredCollection(long number, Collection options) {
   static StoredCollection decode(Bytes stored) {
     try {
       return new StoredCollection(
-          Longs.get(stored.array(), 0), Collection.parseFrom(stored.from(8).array()));
+          BigEndianLongs.get(stored.array(), 0), Collection.parseFrom(stored.from(8).array()));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException("a collection cannot be read: " + e.getMessage());
     }
   }
 
   Bytes encode() {
-    return Bytes.wrap(Longs.bytes(number)).concat(Bytes.wrap(options.toByteArray()));
+    return Bytes.wrap(BigEndianLongs.bytes(number)).concat(Bytes.wrap(options.toByteArray()));
   }
 
   Bytes keyOf(String id) {
@@ -55,7 +55,7 @@ record StoredCollection(long number, Collection options) {
 
   long documents(StateReader state) {
     Bytes stored = state.get(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
-    return stored == null ? 0 : Longs.get(stored.array(), 0);
+    return stored == null ? 0 : BigEndianLongs.get(stored.array(), 0);
   }
 
   /** Returns the client-facing description of the collection, including its document count. */
@@ -71,9 +71,9 @@ record StoredCollection(long number, Collection options) {
   @Nullable String validationError(Document document) {
     int indexed =
         options.getIndexesList().stream()
-            .map(field -> Values.find(document.getMetadata(), field))
+            .map(field -> MetadataValueOrder.find(document.getMetadata(), field))
             .filter(Objects::nonNull)
-            .mapToInt(found -> Values.elements(found).size())
+            .mapToInt(found -> MetadataValueOrder.elements(found).size())
             .sum();
     if (indexed > Limits.INDEXED_VALUES) {
       return "document \"%s\" has %d values in fields with an index; at most %d are allowed"

@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Values;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
@@ -68,11 +68,14 @@ public record TextFields(
   SortedMap<String, List<String>> texts(Fields metadata) {
     var texts = new TreeMap<String, List<String>>();
     for (String field : fields) {
-      Value value = Values.find(metadata, field);
+      Value value = MetadataValueOrder.find(metadata, field);
       List<String> found =
           value == null
               ? List.of()
-              : Values.elements(value).stream().filter(Value::hasText).map(Value::getText).toList();
+              : MetadataValueOrder.elements(value).stream()
+                  .filter(Value::hasText)
+                  .map(Value::getText)
+                  .toList();
       if (!found.isEmpty()) {
         texts.put(field, found);
       }

@@ -44,7 +44,7 @@ final class TextSearch implements AutoCloseable {
       StateReader state,
       StoredCollection collection,
       SearchDocuments request,
-      Indexes indexes,
+      SearchIndexSet indexes,
       Runnable pause) {
     this.state = state;
     this.collection = collection;

@@ -45,7 +45,7 @@ final class VectorSearch {
   private final boolean isFiltered;
   private final boolean mustBeExact;
   private final Runnable pause;
-  private final Indexes indexes;
+  private final SearchIndexSet indexes;
   private final TreeSet<SearchHit> nearest = new TreeSet<>(SearchHit.ORDER);
 
   /** A cache of the small document records that were fetched by batched reads. */
@@ -59,7 +59,7 @@ final class VectorSearch {
       StateReader state,
       StoredCollection collection,
       SearchDocuments request,
-      Indexes indexes,
+      SearchIndexSet indexes,
       Runnable pause) {
     float[] vector = Similarity.toFloats(request.getVectorList());
     validate(collection, vector);

@@ -4,12 +4,12 @@ import io.quorate.change.ChangeLog;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
+import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Position;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StoreOptions;
@@ -40,7 +40,8 @@ public final class ClusterStateReset {
    */
   public static Checkpoint begin(Path copy, Path target, Bytes origin) {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
-      Position last = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+      AppliedPosition last =
+          AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       // Reset the stored term to 1. The new cluster's terms start over, and a term lower than the
       // stored one would look like lost history.
       var start = new TermIndex(1, last.applied().index());
@@ -49,7 +50,9 @@ public final class ClusterStateReset {
       ClusterTable.clearMembership(batch);
       long next = ChangeLog.open(store).clear(batch);
       batch.put(
-          ColumnFamily.META, Keyspace.APPLIED_KEY, new Position(start, last.timeMs()).write());
+          ColumnFamily.META,
+          Keyspace.APPLIED_KEY,
+          new AppliedPosition(start, last.timeMs()).write());
       batch.put(ColumnFamily.META, Keyspace.ORIGIN_KEY, origin);
       store.write(batch);
       store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(next));

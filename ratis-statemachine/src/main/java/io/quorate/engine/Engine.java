@@ -1,7 +1,7 @@
 package io.quorate.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.cluster.Settings;
+import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
@@ -16,11 +16,11 @@ import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionQuery;
+import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Position;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.Snapshot;
@@ -68,7 +68,7 @@ public final class Engine implements AutoCloseable {
    * The applier, or null if it must be reloaded from the store because a batch was not written.
    * Only written by the apply thread.
    */
-  private volatile @Nullable Applier applier;
+  private volatile @Nullable CommandApplier applier;
 
   /**
    * The exception that permanently stopped the engine from applying entries. Only used by the apply
@@ -110,12 +110,12 @@ public final class Engine implements AutoCloseable {
    */
   private volatile @Nullable DigestMark lastMark;
 
-  private volatile @Nullable Consumer<View> markListener;
+  private volatile @Nullable Consumer<StateView> markListener;
 
   private Engine(RocksStore store, KvCache cache) {
     this.store = store;
     this.cache = cache;
-    this.applier = new Applier(store);
+    this.applier = new CommandApplier(store);
     this.head = load(applier);
     this.stored = head;
     this.durable = head.applied();
@@ -156,8 +156,9 @@ public final class Engine implements AutoCloseable {
     return stored == null ? fallback : ByteBuffer.wrap(stored.array()).getInt();
   }
 
-  private StateSummary load(Applier loaded) {
-    Position position = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+  private StateSummary load(CommandApplier loaded) {
+    AppliedPosition position =
+        AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
     return new StateSummary(
         position.applied(),
         position.timeMs(),
@@ -232,7 +233,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /** Returns the replicated settings as of the last applied entry. */
-  public Settings settings() {
+  public ReplicatedSettings settings() {
     return head.settings();
   }
 
@@ -308,9 +309,9 @@ public final class Engine implements AutoCloseable {
       Entry entry,
       Consumer<List<AppliedCommand>> onResults) {
     if (applier == null) {
-      applier = new Applier(store);
+      applier = new CommandApplier(store);
     }
-    Applier loaded = applier;
+    CommandApplier loaded = applier;
     var applied = new TermIndex(term, index);
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
@@ -348,7 +349,7 @@ public final class Engine implements AutoCloseable {
     }
     if (batch.hasWrittenPrefix(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
       lastMark = new DigestMark(index, after.digestRoot());
-      Consumer<View> listener = markListener;
+      Consumer<StateView> listener = markListener;
       if (listener != null) {
         listener.accept(view());
       }
@@ -362,7 +363,7 @@ public final class Engine implements AutoCloseable {
     batch.put(
         ColumnFamily.META,
         Keyspace.APPLIED_KEY,
-        new Position(after.applied(), after.timeMs()).write());
+        new AppliedPosition(after.applied(), after.timeMs()).write());
     writtenBytes += store.write(batch);
     stored = after;
   }
@@ -458,7 +459,7 @@ public final class Engine implements AutoCloseable {
   }
 
   private long flushedIndex() {
-    return Position.read(store.getFlushed(ColumnFamily.META, Keyspace.APPLIED_KEY))
+    return AppliedPosition.read(store.getFlushed(ColumnFamily.META, Keyspace.APPLIED_KEY))
         .applied()
         .index();
   }
@@ -467,9 +468,9 @@ public final class Engine implements AutoCloseable {
    * Returns a consistent snapshot that can be read while the engine keeps applying entries. Close
    * it promptly, because it prevents old record versions from being removed.
    */
-  public View view() {
+  public StateView view() {
     synchronized (commitLock) {
-      return new View(store.snapshot(), head, cache, StateDirectory.generation(store));
+      return new StateView(store.snapshot(), head, cache, StateDirectory.generation(store));
     }
   }
 
@@ -479,7 +480,7 @@ public final class Engine implements AutoCloseable {
    * an entry is being evaluated.
    */
   public SessionCapacity sessionCapacity(long sessionId, long timeMs) {
-    Applier loaded = applier;
+    CommandApplier loaded = applier;
     return loaded == null
         ? SessionCapacity.NONE
         : loaded.sessionCapacity(sessionId, Math.max(timeMs, head.timeMs()));
@@ -517,7 +518,7 @@ public final class Engine implements AutoCloseable {
    * @param listener the listener, which must close the view and must not block, or null to remove
    *     the listener
    */
-  public void setMarkListener(@Nullable Consumer<View> listener) {
+  public void setMarkListener(@Nullable Consumer<StateView> listener) {
     markListener = listener;
   }
 
@@ -550,7 +551,8 @@ public final class Engine implements AutoCloseable {
     Path scratch = directory.resolveSibling(directory.getFileName() + ".whole");
     try (RocksStore copy = new StateDirectory(scratch).open(StoreOptions.SMALL);
         Snapshot snapshot = store.snapshot()) {
-      Position last = Position.read(snapshot.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+      AppliedPosition last =
+          AppliedPosition.read(snapshot.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       var batch =
           new Batch(
               copy,
@@ -618,7 +620,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Returns the total number of changes ever recorded in the change log, like {@link
-   * View#operations}. Never blocks on the store.
+   * StateView#operations}. Never blocks on the store.
    */
   public long operations() {
     return head.nextChange() - 1;

@@ -2,9 +2,9 @@ package io.quorate.engine;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.DocumentQuery;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Longs;
 import io.quorate.store.StateReader;
 
 /**
@@ -21,7 +21,7 @@ public record RecordName(String kind, String collection, Bytes key) {
       case KV -> new RecordName("key", "", key);
       case LEASE -> new RecordName("lease", "", id(key));
       case SESSION -> new RecordName("session", "", id(key));
-      case VECTOR -> ofDocument(state, "document", Longs.get(key.array(), 0), key.from(8));
+      case VECTOR -> ofDocument(state, "document", BigEndianLongs.get(key.array(), 0), key.from(8));
       case DOCUMENT ->
           switch (key.array()[0]) {
             case 'c' -> new RecordName("collection", "", key.from(1));

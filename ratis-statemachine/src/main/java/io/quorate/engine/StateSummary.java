@@ -1,6 +1,6 @@
 package io.quorate.engine;
 
-import io.quorate.cluster.Settings;
+import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
@@ -23,7 +23,7 @@ record StateSummary(
     TermIndex applied,
     long timeMs,
     TermHistory history,
-    Settings settings,
+    ReplicatedSettings settings,
     @Nullable ReplicaSet replicas,
     Hash128 digestRoot,
     long firstChange,

@@ -5,10 +5,10 @@ import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestVerification;
+import io.quorate.store.AppliedPosition;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Position;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateReader;
 import java.nio.file.Path;
@@ -57,7 +57,8 @@ public record StateVerification(
             "the records in %s do not match the stored digest: %d buckets differ, %d records are damaged"
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
-      Position position = Position.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+      AppliedPosition position =
+          AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       return new StateVerification(
           position.applied(),
           position.timeMs(),

@@ -3,9 +3,9 @@
  * result)}.
  *
  * <p>{@link io.quorate.engine.Engine} owns the state of one node. It passes each log entry to
- * {@link io.quorate.engine.Applier}, which dispatches the commands to their features. All writes of
- * an entry (data, session results, change log records, the digest and the applied position) form
- * one atomic batch. Readers use a {@link io.quorate.engine.View}.
+ * {@link io.quorate.engine.CommandApplier}, which dispatches the commands to their features. All
+ * writes of an entry (data, session results, change log records, the digest and the applied
+ * position) form one atomic batch. Readers use a {@link io.quorate.engine.StateView}.
  *
  * <p>Neither this package nor its dependencies may read a clock, a random number generator or the
  * environment. Timestamps and IDs come from the log entry.

@@ -2,9 +2,9 @@ package io.quorate.kv;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
+import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
-import io.quorate.store.Longs;
 import io.quorate.store.RecordHasher;
 import java.util.Arrays;
 
@@ -25,17 +25,17 @@ final class KvRecord {
 
   static Bytes encode(KeyValue record, RecordHasher hasher) {
     byte[] array = new byte[HEADER + record.value().size()];
-    Longs.put(array, VERSION, record.version());
-    Longs.put(array, CREATE_INDEX, record.createIndex());
-    Longs.put(array, MODIFY_INDEX, record.modifyIndex());
-    Longs.put(array, LEASE_ID, record.leaseId());
+    BigEndianLongs.put(array, VERSION, record.version());
+    BigEndianLongs.put(array, CREATE_INDEX, record.createIndex());
+    BigEndianLongs.put(array, MODIFY_INDEX, record.modifyIndex());
+    BigEndianLongs.put(array, LEASE_ID, record.leaseId());
     System.arraycopy(record.value().array(), 0, array, HEADER, record.value().size());
     hasher.compute(ColumnFamily.KV, record.key(), array).write(array, 0);
     return Bytes.wrap(array);
   }
 
   static long modifyIndex(Bytes stored) {
-    return Longs.get(stored.array(), MODIFY_INDEX);
+    return BigEndianLongs.get(stored.array(), MODIFY_INDEX);
   }
 
   static KeyValue decode(Bytes key, Bytes stored) {
@@ -53,9 +53,9 @@ final class KvRecord {
     return new KeyValue(
         key,
         value,
-        Longs.get(header, VERSION),
-        Longs.get(header, CREATE_INDEX),
-        Longs.get(header, MODIFY_INDEX),
-        Longs.get(header, LEASE_ID));
+        BigEndianLongs.get(header, VERSION),
+        BigEndianLongs.get(header, CREATE_INDEX),
+        BigEndianLongs.get(header, MODIFY_INDEX),
+        BigEndianLongs.get(header, LEASE_ID));
   }
 }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvTable {
   private final Batch batch;
-  private final KvHeaders headers;
-  private final KvEffects effects;
+  private final KvHeaderCache headers;
+  private final KvChangeListener effects;
 
   private final DeletedVersions deletedVersions;
 
@@ -32,7 +32,7 @@ public final class KvTable {
    *
    * @param headers the header cache, which the caller must update at the end of the entry
    */
-  public KvTable(Batch batch, KvHeaders headers, KvEffects effects) {
+  public KvTable(Batch batch, KvHeaderCache headers, KvChangeListener effects) {
     this.batch = batch;
     this.headers = headers;
     this.effects = effects;
@@ -154,7 +154,7 @@ public final class KvTable {
 
   /** Returns the record of a key with its value left empty, or null if the key does not exist. */
   private @Nullable KeyValue withoutValue(Bytes key) {
-    KvHeaders.Cached cached = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
+    KvHeaderCache.Cached cached = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
     if (cached == null) {
       return KvQuery.header(batch, key).orElse(null);
     }

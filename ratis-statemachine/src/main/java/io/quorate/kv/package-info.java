@@ -2,8 +2,8 @@
  * The key-value store. Keys and values are byte strings, and each key has a version, a create
  * index, a modify index and an optional lease. {@link io.quorate.kv.KvQuery} implements reads.
  * {@link io.quorate.kv.KvTable} implements writes and reports them to {@link
- * io.quorate.kv.KvEffects}, which updates leases and the change log. {@link
- * io.quorate.kv.KvHeaders} caches the metadata that a put needs about the record it replaces.
+ * io.quorate.kv.KvChangeListener}, which updates leases and the change log. {@link
+ * io.quorate.kv.KvHeaderCache} caches the metadata that a put needs about the record it replaces.
  */
 @NullMarked
 package io.quorate.kv;

@@ -16,9 +16,9 @@ import java.util.Objects;
 /** Applies the lease operations of one log entry. Used only by the apply thread. */
 public final class LeaseTable {
   private final Batch batch;
-  private final LeaseEffects effects;
+  private final LeaseChangeListener effects;
 
-  public LeaseTable(Batch batch, LeaseEffects effects) {
+  public LeaseTable(Batch batch, LeaseChangeListener effects) {
     this.batch = batch;
     this.effects = effects;
   }

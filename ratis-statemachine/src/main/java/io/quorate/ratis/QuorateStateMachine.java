@@ -95,7 +95,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
             .setLogData(message.getContent())
             .setStateMachineContext(message)
             .build();
-    if (message instanceof Submission submission) {
+    if (message instanceof EntrySubmission submission) {
       submission.started(context);
     }
     return context;
@@ -126,8 +126,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
   private void apply(TransactionContext transaction) {
     LogEntryProto logEntry = transaction.getLogEntry();
     TermIndex position = new TermIndex(logEntry.getTerm(), logEntry.getIndex());
-    Submission submission =
-        transaction.getStateMachineContext() instanceof Submission local ? local : null;
+    EntrySubmission submission =
+        transaction.getStateMachineContext() instanceof EntrySubmission local ? local : null;
     if (submission == null) {
       host.awaitTurn(position.index());
     }
@@ -166,7 +166,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
         : Optional.empty();
   }
 
-  private void apply(TermIndex position, Entry entry, @Nullable Submission submission) {
+  private void apply(TermIndex position, Entry entry, @Nullable EntrySubmission submission) {
     if (failed) {
       return;
     }

@@ -42,7 +42,7 @@ public final class SessionTable {
   private static final int MAX_CACHED_SESSIONS = 10_000;
   private static final int MAX_CACHED_RESULTS = 200_000;
 
-  private final SessionEffects effects;
+  private final SessionChangeListener effects;
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
 
@@ -57,7 +57,7 @@ public final class SessionTable {
   /** The sessions that have results from the current log entry that are not stored yet. */
   private final Set<Session> dirtySessions = new LinkedHashSet<>();
 
-  public SessionTable(SessionEffects effects) {
+  public SessionTable(SessionChangeListener effects) {
     this.effects = effects;
   }
 

@@ -68,7 +68,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     // Read the position from the copy, because the store may have advanced since.
     TermIndex applied;
     try (RocksStore copy = RocksStore.openReadOnly(directory)) {
-      applied = Position.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
+      applied = AppliedPosition.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
     }
     try {
       var checkpoint = new Checkpoint(directory, applied, filesIn(directory));

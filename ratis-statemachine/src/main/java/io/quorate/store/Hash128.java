@@ -25,7 +25,7 @@ public record Hash128(long high, long low) {
   }
 
   public static Hash128 read(byte[] from, int offset) {
-    return new Hash128(Longs.get(from, offset), Longs.get(from, offset + 8));
+    return new Hash128(BigEndianLongs.get(from, offset), BigEndianLongs.get(from, offset + 8));
   }
 
   /** Returns the 16-byte big-endian encoding that {@link #read} accepts. */
@@ -36,8 +36,8 @@ public record Hash128(long high, long low) {
   }
 
   public void write(byte[] to, int offset) {
-    Longs.put(to, offset, high);
-    Longs.put(to, offset + 8, low);
+    BigEndianLongs.put(to, offset, high);
+    BigEndianLongs.put(to, offset + 8, low);
   }
 
   /** Returns the value as 32 hex digits. */

@@ -109,7 +109,7 @@ public final class StateDirectory {
         checkpoint,
         (file, to) -> {
           Path from = checkpoint.directory().resolve(file.name());
-          file.checkCrc32c(from, UncachedCopy.copy(from, to));
+          file.checkCrc32c(from, DirectIoCopy.copy(from, to));
         });
   }
 

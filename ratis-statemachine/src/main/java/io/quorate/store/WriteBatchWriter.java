@@ -116,7 +116,7 @@ final class WriteBatchWriter {
     int from = readOffset + offset;
     int remaining = length - offset;
     if (remaining >= Long.BYTES) {
-      return Longs.get(bytes, from);
+      return BigEndianLongs.get(bytes, from);
     }
     long part = 0;
     for (int i = 0; i < remaining; i++) {

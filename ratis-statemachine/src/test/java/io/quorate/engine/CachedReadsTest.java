@@ -91,7 +91,7 @@ class CachedReadsTest {
   }
 
   private void read(Engine engine, Random random) {
-    try (View view = engine.view()) {
+    try (StateView view = engine.view()) {
       List<Bytes> keys = List.of(key(random), key(random), key(random));
       var found = new ArrayList<>(view.getAll(keys));
       found.add(view.get(keys.getFirst()));

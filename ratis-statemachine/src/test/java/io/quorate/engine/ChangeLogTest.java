@@ -80,14 +80,14 @@ class ChangeLogTest extends EngineFixture {
     driver.run(new Command.Configure(100, 0, 0, 0, 0, 0));
     for (int i = 1; i <= 1000; i++) {
       driver.put("k" + i % 7, "v");
-      try (View view = driver.engine.view()) {
+      try (StateView view = driver.engine.view()) {
         long kept = view.operations() - view.firstChange() + 1;
         assertTrue(kept <= 100 && kept >= Math.min(i, 97), "kept " + kept + " of " + i);
       }
     }
     List<ChangeRecord> changes = changes(0);
     assertEquals(1000, changes.getLast().counter());
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(view.firstChange(), changes.getFirst().counter());
       assertEquals(view.operations() - view.firstChange() + 1, changes.size());
     }
@@ -155,7 +155,7 @@ class ChangeLogTest extends EngineFixture {
   }
 
   private List<Long> counters(long from, int limit) {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       return view.changes(from, limit).stream().map(ChangeRecord::counter).toList();
     }
   }
@@ -166,7 +166,7 @@ class ChangeLogTest extends EngineFixture {
     for (int i = 0; i < 90; i++) {
       driver.put("a", "v");
     }
-    try (View old = driver.engine.view()) {
+    try (StateView old = driver.engine.view()) {
       for (int i = 0; i < 2000; i++) {
         driver.put("a", "v");
         if (i % 50 == 0) {
@@ -269,7 +269,7 @@ class ChangeLogTest extends EngineFixture {
   }
 
   private List<ChangeRecord> changes(long from, int limit) {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       return view.changes(from, limit);
     }
   }

@@ -40,13 +40,13 @@ class CheckpointTest {
 
       Checkpoint received = Checkpoint.read(directory.resolve("checkpoint"));
       assertEquals(created, received);
-      View before = target.engine.view();
+      StateView before = target.engine.view();
       new StateDirectory(directory.resolve("target")).install(received);
       assertTrue(before.get(Bytes.utf8("other")).isPresent(), "the open engine is not affected");
       target.close();
 
       try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL);
-          View view = engine.view()) {
+          StateView view = engine.view()) {
         assertEquals(created.applied(), engine.applied());
         assertEquals(created.applied(), engine.durable());
         assertEquals(2, view.generation());
@@ -72,7 +72,7 @@ class CheckpointTest {
           created.sizeBytes() < source.engine.checkpoint(directory.resolve("all")).sizeBytes());
       new StateDirectory(directory.resolve("target")).install(created);
       try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL);
-          View view = engine.view()) {
+          StateView view = engine.view()) {
         assertEquals(created.applied(), engine.applied());
         assertEquals("n1", view.nodes().getFirst().name());
         assertEquals(0, view.operations());
@@ -166,7 +166,7 @@ class CheckpointTest {
     try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
       var found = assertThrows(CorruptStateException.class, engine::verifyChecksums);
       assertEquals(name, found.file().orElseThrow());
-      try (View view = engine.view()) {
+      try (StateView view = engine.view()) {
         var read = assertThrows(CorruptStateException.class, view::scrub);
         assertEquals(name, read.file().orElseThrow());
       }

@@ -14,10 +14,10 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.Filter;
 import io.quorate.command.KvOperation;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
-import io.quorate.command.Values;
 import io.quorate.document.SearchIndex;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
@@ -436,7 +436,7 @@ class DocumentModelTest {
   // ---- Verification of reads
 
   private void compare(Engine engine) {
-    try (View view = engine.view()) {
+    try (StateView view = engine.view()) {
       assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
       assertEquals(
           model.values().stream().map(DocumentModelTest::described).toList(),
@@ -453,7 +453,7 @@ class DocumentModelTest {
     }
   }
 
-  private void query(View view, Documents documents) {
+  private void query(StateView view, Documents documents) {
     var request =
         QueryDocuments.newBuilder()
             .setCollection(documents.options.getName())
@@ -471,7 +471,7 @@ class DocumentModelTest {
                   Value found = value(document, request.getOrderBy());
                   return found == null ? Value.getDefaultInstance() : found;
                 },
-                Values.ORDER);
+                MetadataValueOrder.ORDER);
     Comparator<Document> order =
         request.getOrderBy().isEmpty()
             ? request.getDescending() ? byId.reversed() : byId
@@ -491,11 +491,11 @@ class DocumentModelTest {
   }
 
   private static @Nullable Value value(Document document, String field) {
-    Value found = field.isEmpty() ? null : Values.find(document.getMetadata(), field);
-    return found == null ? null : Values.elements(found).getFirst();
+    Value found = field.isEmpty() ? null : MetadataValueOrder.find(document.getMetadata(), field);
+    return found == null ? null : MetadataValueOrder.elements(found).getFirst();
   }
 
-  private void search(View view, Documents documents) {
+  private void search(StateView view, Documents documents) {
     List<Float> vector = List.of(1f, random.nextInt(5) - 2f, random.nextInt(5) - 2f);
     var request =
         SearchDocuments.newBuilder()

@@ -105,7 +105,7 @@ class FormatTest {
       engine.flush();
     }
     try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-        View view = engine.view()) {
+        StateView view = engine.view()) {
       assertEquals(3, view.session(SESSION).orElseThrow().acknowledged());
       assertEquals(2, view.session(SESSION).orElseThrow().results());
       assertTrue(view.recordedResult(SESSION, 3).isEmpty());
@@ -131,7 +131,7 @@ class FormatTest {
    * counter in [first, next).
    */
   private static void assertConsistent(Engine engine, long first, long next) {
-    try (View view = engine.view()) {
+    try (StateView view = engine.view()) {
       assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
       assertEquals(first, view.firstChange());
       var counters = new ArrayList<Long>();

@@ -82,7 +82,7 @@ class KvTest extends EngineFixture {
     assertEquals(
         Result.Reason.INVALID,
         reason(driver.run(new KvOperation.Transaction(List.of(), steps, List.of()))));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.get(Bytes.utf8("other")).isEmpty());
     }
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class LeaseTest extends EngineFixture {
   @AfterEach
   void scrub() {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.scrub().isClean());
     }
   }
@@ -70,7 +70,7 @@ class LeaseTest extends EngineFixture {
     }
     driver.timeMs += 1_000;
     assertEquals(new Result.LeaseDone(0, 0, 0, 2, true), driver.run(new Command.ExpireLeases(2)));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(new LeaseInfo(1, 1_000, 0, 3, true), view.lease(1).orElseThrow());
     }
     assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(new LeaseOperation.KeepAlive(1))));
@@ -79,7 +79,7 @@ class LeaseTest extends EngineFixture {
     assertEquals(
         new Result.LeaseDone(0, 0, 0, 3, false), driver.run(new Command.ExpireLeases(100)));
     assertEquals(List.of(), keys());
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.lease(1).isEmpty());
     }
   }
@@ -105,7 +105,7 @@ class LeaseTest extends EngineFixture {
     driver.run(put("b", 1));
     driver.run(put("a", 0));
     driver.run(put("b", 2));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(0, view.lease(1).orElseThrow().keys());
       assertEquals(1, view.lease(2).orElseThrow().keys());
     }
@@ -162,14 +162,14 @@ class LeaseTest extends EngineFixture {
                 List.of()));
     assertEquals(Result.Reason.NOT_FOUND, reason(result));
     assertEquals(before, driver.engine.digest().root());
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(1, view.operations(), "the transaction recorded no changes");
     }
     assertFalse(keys().contains("b"));
   }
 
   private List<String> keys() {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       return view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1 << 20, true).records().stream()
           .map(record -> record.key().toString())
           .toList();

@@ -62,7 +62,7 @@ class ModelTest {
   }
 
   private static void compare(Model model, Engine engine) {
-    try (View view = engine.view()) {
+    try (StateView view = engine.view()) {
       assertEquals(
           List.copyOf(model.keys.values()),
           view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1 << 30, false).records());

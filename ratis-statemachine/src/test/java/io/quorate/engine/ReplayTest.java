@@ -79,7 +79,7 @@ class ReplayTest {
               }
             }
             assertEquals(expected, engine.digest());
-            try (View view = engine.view()) {
+            try (StateView view = engine.view()) {
               assertTrue(view.scrub().isClean());
             }
           } finally {
@@ -116,7 +116,7 @@ class ReplayTest {
       driver.engine.advance(2, 3);
     }
     try (Engine engine = Engine.open(state, StoreOptions.SMALL);
-        View view = engine.view()) {
+        StateView view = engine.view()) {
       assertEquals(new TermIndex(2, 2), engine.durable());
       assertTrue(view.onHistory(1, 2, 2) && view.onHistory(1, 1, 1));
       assertTrue(!view.onHistory(1, 1, 2), "term 1 never wrote entry 2");

@@ -25,7 +25,7 @@ class SessionTest extends EngineFixture {
 
   @AfterEach
   void scrub() {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.scrub().isClean());
     }
   }
@@ -48,7 +48,7 @@ class SessionTest extends EngineFixture {
     assertEquals(
         new AppliedCommand(first.result(), first.index(), true),
         driver.run(session, 1, 0, command));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(
           new AppliedCommand(first.result(), first.index(), true),
           view.recordedResult(session, 1).orElseThrow());
@@ -95,7 +95,7 @@ class SessionTest extends EngineFixture {
       driver.run(session, sequence, 0, PUT);
     }
     driver.run(session, 6, 4, PUT);
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(2, view.session(session).orElseThrow().results());
       assertEquals(4, view.session(session).orElseThrow().acknowledged());
       assertTrue(view.recordedResult(session, 4).isEmpty());
@@ -169,13 +169,13 @@ class SessionTest extends EngineFixture {
     reopen();
     driver.run(new Command.ExpireSessions(10));
     assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.recordedResult(session, 1).isEmpty());
     }
   }
 
   private int retainedResults(long session) {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       return view.session(session).orElseThrow().results();
     }
   }
@@ -196,13 +196,13 @@ class SessionTest extends EngineFixture {
       driver.run(session, sequence, 0, PUT);
     }
     driver.run(session, 601, 600, PUT);
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(601 - 256, view.session(session).orElseThrow().results());
     }
     assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 599, 0, PUT).result()));
     driver.run(session, 602, 600, PUT);
     driver.run(session, 603, 600, PUT);
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertEquals(3, view.session(session).orElseThrow().results());
     }
   }
@@ -214,10 +214,10 @@ class SessionTest extends EngineFixture {
     for (int sequence = 1; sequence <= 3; sequence++) {
       driver.run(session, sequence, 0, PUT);
     }
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       long version = view.get(KEY).orElseThrow().version();
       assertEquals(Result.Reason.OVERLOADED, reason(driver.run(session, 4, 0, PUT).result()));
-      try (View after = driver.engine.view()) {
+      try (StateView after = driver.engine.view()) {
         assertEquals(version, after.get(KEY).orElseThrow().version());
       }
     }
@@ -244,7 +244,7 @@ class SessionTest extends EngineFixture {
     driver.close();
     driver = new Driver(directory);
     assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.get(KEY).isEmpty());
     }
   }
@@ -312,7 +312,7 @@ class SessionTest extends EngineFixture {
         "records remain to be removed");
     driver.run(new Command.ExpireSessions(3));
     assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.recordedResult(session, 5).isEmpty());
     }
   }

@@ -56,7 +56,7 @@ class WorkBudgetTest {
 
   @AfterEach
   void close() {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.scrub().isClean(), "the digest matches the records");
     } finally {
       driver.close();
@@ -111,7 +111,7 @@ class WorkBudgetTest {
     steps.add(new KvOperation.Put(Bytes.utf8("marker"), Bytes.EMPTY));
     IntStream.range(0, 100).forEach(i -> steps.add(put(i, i + 1, tags(0))));
     assertTooLarge(driver.run(new KvOperation.Transaction(List.of(), steps, List.of())));
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       assertTrue(view.get(Bytes.utf8("marker")).isEmpty());
     }
     assertEquals(0, documents());
@@ -341,7 +341,7 @@ class WorkBudgetTest {
   }
 
   private long documents() {
-    try (View view = driver.engine.view()) {
+    try (StateView view = driver.engine.view()) {
       return view.collections(ListCollections.newBuilder().setName("c").build(), SearchIndex.NONE)
           .getCollections(0)
           .getDocuments();

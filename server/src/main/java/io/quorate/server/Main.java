@@ -4,8 +4,8 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.LibraryDefaults;
 import io.quorate.server.node.Node;
+import io.quorate.server.node.SystemPropertyDefaults;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Main {
   static {
-    LibraryDefaults.set();
+    SystemPropertyDefaults.set();
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);

@@ -4,11 +4,11 @@ import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
-import io.quorate.harness.fault.DiskStall;
+import io.quorate.harness.fault.DiskStallFault;
 import io.quorate.harness.fault.Fault;
-import io.quorate.harness.fault.Partition;
-import io.quorate.harness.fault.Stop;
-import io.quorate.harness.fault.Wipe;
+import io.quorate.harness.fault.GracefulStopFault;
+import io.quorate.harness.fault.PartitionFault;
+import io.quorate.harness.fault.WipeFault;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeProcess;
@@ -228,7 +228,7 @@ public final class ClusterControl {
     requireRestartable(node);
     var local = processes.node(node);
     var _ = processes.process(local); // throws if the node is not running
-    Faults.run(new Stop(node, processes)::inject);
+    Faults.run(new GracefulStopFault(node, processes)::inject);
     start(node);
     await(
         node + " is not serving requests",
@@ -292,7 +292,7 @@ public final class ClusterControl {
    * @param node the name of the node
    */
   public void wipe(String node) {
-    Faults.run(new Wipe(node, processes)::inject);
+    Faults.run(new WipeFault(node, processes)::inject);
     start(node);
   }
 
@@ -388,17 +388,17 @@ public final class ClusterControl {
     if (stalled != null) stalled.close();
   }
 
-  private DiskStall stall(String node) {
+  private DiskStallFault stall(String node) {
     processes.node(node);
     // Tests write to their working directory, so its file system must not be frozen.
-    return new DiskStall(node, processes, List.of(Path.of("").toAbsolutePath()));
+    return new DiskStallFault(node, processes, List.of(Path.of("").toAbsolutePath()));
   }
 
   /** Represents a disk stall, which lasts until this handle is closed. Not thread-safe. */
   public final class StalledDisk implements AutoCloseable {
-    private final DiskStall stall;
+    private final DiskStallFault stall;
 
-    private StalledDisk(DiskStall stall) {
+    private StalledDisk(DiskStallFault stall) {
       this.stall = stall;
     }
 
@@ -419,7 +419,7 @@ public final class ClusterControl {
    */
   public Optional<String> missingForPartitions() {
     if (nodes().size() == 1) return Optional.of("a single-node cluster cannot be partitioned");
-    return Faults.call(() -> new Partition(nodes().getFirst(), processes).unsupportedReason());
+    return Faults.call(() -> new PartitionFault(nodes().getFirst(), processes).unsupportedReason());
   }
 
   /**
@@ -490,7 +490,8 @@ public final class ClusterControl {
         }
       }
       var handle =
-          new NetworkPartition(new Partition(node, others, MAX_PARTITION_DURATION, processes), all);
+          new NetworkPartition(
+              new PartitionFault(node, others, MAX_PARTITION_DURATION, processes), all);
       inject(handle.partition);
       activePartition = handle;
       return handle;
@@ -499,10 +500,10 @@ public final class ClusterControl {
 
   /** Represents a network partition, which lasts until this handle is closed. Not thread-safe. */
   public final class NetworkPartition implements AutoCloseable {
-    private final Partition partition;
+    private final PartitionFault partition;
     private final List<String> nodes;
 
-    private NetworkPartition(Partition partition, List<String> nodes) {
+    private NetworkPartition(PartitionFault partition, List<String> nodes) {
       this.partition = partition;
       this.nodes = nodes;
     }

@@ -4,7 +4,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.LogFile;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class TestCluster implements AutoCloseable {
             directory,
             annotation.nodes(),
             annotation.learners(),
-            Ports.blocks(annotation.nodes() + annotation.learners()),
+            PortAllocator.blocks(annotation.nodes() + annotation.learners()),
             settings(annotation),
             System.getenv());
     var timeout = Duration.ofSeconds(annotation.timeoutSeconds());

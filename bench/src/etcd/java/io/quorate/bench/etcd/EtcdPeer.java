@@ -11,10 +11,10 @@ import io.quorate.bench.etcd.api.StatusRequest;
 import io.quorate.bench.etcd.api.StatusResponse;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Servers;
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Work;
+import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
+import io.quorate.bench.turns.OperationType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Runs a three-node etcd cluster. Each node uses port offset 0 for clients and 1 for peers. */
-public final class EtcdPeer extends Servers implements Peer {
+public final class EtcdPeer extends ServerProcesses implements Peer {
   /**
    * The number of connections, as in etcd's own benchmark. A single connection would limit the
    * client to one thread.
@@ -48,7 +48,7 @@ public final class EtcdPeer extends Servers implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     var description =
         switch (row.work()) {
           case PUT -> "Put at the leader";
@@ -139,21 +139,21 @@ public final class EtcdPeer extends Servers implements Peer {
   }
 
   @Override
-  public Clients clients(Row row) {
+  public ClientPool clients(BenchmarkCase row) {
     var addresses = addresses(row.work());
     var channels = new ArrayList<ManagedChannel>();
     for (var i = 0; i < row.connections(CONNECTIONS); i++) {
       channels.add(open(addresses.get(i % addresses.size())));
     }
-    var serializable = row.work() == Work.GET_EVENTUAL;
+    var serializable = row.work() == OperationType.GET_EVENTUAL;
     var targets =
         channels.stream()
             .map(channel -> new EtcdTarget(KVGrpc.newStub(channel), serializable))
             .toList();
-    return new Clients(targets, () -> channels.forEach(ManagedChannel::shutdownNow));
+    return new ClientPool(targets, () -> channels.forEach(ManagedChannel::shutdownNow));
   }
 
-  private List<String> addresses(Work work) {
+  private List<String> addresses(OperationType work) {
     return switch (work) {
       case PUT, GET, GET_LEASE -> List.of(leader);
       case GET_FOLLOWER, GET_EVENTUAL ->

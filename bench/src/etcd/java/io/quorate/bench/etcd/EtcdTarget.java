@@ -7,8 +7,8 @@ import io.quorate.bench.etcd.api.PutRequest;
 import io.quorate.bench.etcd.api.PutResponse;
 import io.quorate.bench.etcd.api.RangeRequest;
 import io.quorate.bench.etcd.api.RangeResponse;
-import io.quorate.harness.load.Failure;
-import io.quorate.harness.load.Target;
+import io.quorate.harness.load.LoadTarget;
+import io.quorate.harness.load.OperationFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Sends load over one etcd connection, with one RPC per operation and without copying keys or
  * values.
  */
-record EtcdTarget(KVStub calls, boolean serializable) implements Target {
+record EtcdTarget(KVStub calls, boolean serializable) implements LoadTarget {
   private static final long DEADLINE_SECONDS = 5;
 
   @Override
@@ -56,7 +56,7 @@ record EtcdTarget(KVStub calls, boolean serializable) implements Target {
   }
 
   @Override
-  public Failure failure(Throwable cause) {
-    return new Failure(Status.fromThrowable(cause).getCode().name(), true);
+  public OperationFailure failure(Throwable cause) {
+    return new OperationFailure(Status.fromThrowable(cause).getCode().name(), true);
   }
 }

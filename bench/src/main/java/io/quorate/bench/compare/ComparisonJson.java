@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Round;
-import io.quorate.bench.turns.RowMeasurement;
-import io.quorate.bench.turns.Spread;
+import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.turns.RoundResult;
 import io.quorate.json.Json;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class ComparisonJson {
   private ComparisonJson() {}
 
-  static Json.Fields of(Comparison comparison) {
+  static Json.Fields of(CommitComparison comparison) {
     return Json.fields()
         .add("loss_percent", comparison.threshold())
         .add("partial", comparison.isPartial())
@@ -21,33 +21,34 @@ final class ComparisonJson {
         .add("results", comparison.rows().stream().map(row -> row(comparison, row)).toList());
   }
 
-  private static Json.Fields row(Comparison comparison, RowMeasurement row) {
+  private static Json.Fields row(CommitComparison comparison, CaseMeasurement row) {
     var verdict = comparison.verdict(row);
     return Json.fields()
         .add("row", row.row().toString())
         .add("verdict", verdict.label().toLowerCase(Locale.ROOT).replace(' ', '_'))
         .add("why", details(verdict))
-        .add("ratio_nodes_cpu", ratio(row, Round::serverCpu))
-        .add("ratio_ops_per_second", ratio(row, Round::opsPerSecond))
-        .add("ratio_p50", ratio(row, Round::p50))
-        .add("head_rounds", row.first().stream().map(Round::json).toList())
-        .add("commit_rounds", row.second().stream().map(Round::json).toList());
+        .add("ratio_nodes_cpu", ratio(row, RoundResult::serverCpu))
+        .add("ratio_ops_per_second", ratio(row, RoundResult::opsPerSecond))
+        .add("ratio_p50", ratio(row, RoundResult::p50))
+        .add("head_rounds", row.first().stream().map(RoundResult::json).toList())
+        .add("commit_rounds", row.second().stream().map(RoundResult::json).toList());
   }
 
-  private static List<String> details(Verdict verdict) {
+  private static List<String> details(RegressionVerdict verdict) {
     return switch (verdict) {
-      case Verdict.Passed _ -> List.of();
-      case Verdict.Unclear it -> it.details();
-      case Verdict.Regressed it -> it.details();
-      case Verdict.NotMeasured it -> List.of(it.details());
+      case RegressionVerdict.Passed _ -> List.of();
+      case RegressionVerdict.Unclear it -> it.details();
+      case RegressionVerdict.Regressed it -> it.details();
+      case RegressionVerdict.NotMeasured it -> List.of(it.details());
     };
   }
 
   /**
    * Returns HEAD's median divided by the baseline's median, or null if either side has no rounds.
    */
-  private static @Nullable Double ratio(RowMeasurement row, ToDoubleFunction<Round> metric) {
+  private static @Nullable Double ratio(CaseMeasurement row, ToDoubleFunction<RoundResult> metric) {
     if (row.first().isEmpty() || row.second().isEmpty()) return null;
-    return Spread.of(row.first(), metric).median() / Spread.of(row.second(), metric).median();
+    return MedianAndRange.of(row.first(), metric).median()
+        / MedianAndRange.of(row.second(), metric).median();
   }
 }

@@ -1,9 +1,9 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Round;
+import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.turns.RoundResult;
 import io.quorate.bench.turns.RoundsText;
-import io.quorate.bench.turns.RowMeasurement;
-import io.quorate.bench.turns.Spread;
 import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
@@ -19,13 +19,13 @@ final class ComparisonText {
       HEAD's median divided by the baseline's; above 1, HEAD has a higher rate or takes longer.
       """;
 
-  private final Comparison comparison;
+  private final CommitComparison comparison;
 
-  private ComparisonText(Comparison comparison) {
+  private ComparisonText(CommitComparison comparison) {
     this.comparison = comparison;
   }
 
-  static String of(Comparison comparison) {
+  static String of(CommitComparison comparison) {
     return new ComparisonText(comparison).text();
   }
 
@@ -37,7 +37,7 @@ final class ComparisonText {
     return text.append(conclusion()).toString();
   }
 
-  private Stream<Round> all(RowMeasurement row) {
+  private Stream<RoundResult> all(CaseMeasurement row) {
     return Stream.concat(row.first().stream(), row.second().stream());
   }
 
@@ -52,7 +52,7 @@ final class ComparisonText {
     return table;
   }
 
-  private static void side(Table table, Object row, String side, List<Round> rounds) {
+  private static void side(Table table, Object row, String side, List<RoundResult> rounds) {
     if (rounds.isEmpty()) {
       table.row(row, side, "-", "-", "-", "-", "-", "");
       return;
@@ -62,53 +62,54 @@ final class ComparisonText {
         side,
         RoundsText.rate(rounds),
         nodes(rounds),
-        "%.1f".formatted(Spread.of(rounds, Round::clientCpu).median()),
-        RoundsText.millis(rounds, Round::p50),
-        RoundsText.millis(rounds, Round::p99),
+        "%.1f".formatted(MedianAndRange.of(rounds, RoundResult::clientCpu).median()),
+        RoundsText.millis(rounds, RoundResult::p50),
+        RoundsText.millis(rounds, RoundResult::p99),
         "");
   }
 
-  private static String nodes(List<Round> rounds) {
-    var cpu = Spread.of(rounds, Round::serverCpu);
+  private static String nodes(List<RoundResult> rounds) {
+    var cpu = MedianAndRange.of(rounds, RoundResult::serverCpu);
     return "%.1f [%.1f to %.1f]".formatted(cpu.median(), cpu.min(), cpu.max());
   }
 
-  private void ratios(Table table, RowMeasurement row) {
+  private void ratios(Table table, CaseMeasurement row) {
     table.row(
         "",
         "ratio",
-        ratio(row, Round::opsPerSecond),
-        ratio(row, Round::serverCpu),
+        ratio(row, RoundResult::opsPerSecond),
+        ratio(row, RoundResult::serverCpu),
         "",
-        ratio(row, Round::p50),
+        ratio(row, RoundResult::p50),
         "",
         comparison.verdict(row).label());
   }
 
-  private static String ratio(RowMeasurement row, ToDoubleFunction<Round> metric) {
+  private static String ratio(CaseMeasurement row, ToDoubleFunction<RoundResult> metric) {
     if (row.first().isEmpty() || row.second().isEmpty()) return "-";
     return "%.3f"
         .formatted(
-            Spread.of(row.first(), metric).median() / Spread.of(row.second(), metric).median());
+            MedianAndRange.of(row.first(), metric).median()
+                / MedianAndRange.of(row.second(), metric).median());
   }
 
-  private String errors(RowMeasurement row) {
-    var headErrors = Round.errors(row.first());
-    var baselineErrors = Round.errors(row.second());
+  private String errors(CaseMeasurement row) {
+    var headErrors = RoundResult.errors(row.first());
+    var baselineErrors = RoundResult.errors(row.second());
     if (headErrors + baselineErrors == 0) return "";
     return "Errors in %s: HEAD %,d, %s %,d.\n"
         .formatted(row.row(), headErrors, comparison.commit(), baselineErrors);
   }
 
-  private String verdict(RowMeasurement row) {
+  private String verdict(CaseMeasurement row) {
     return switch (comparison.verdict(row)) {
-      case Verdict.Passed _ -> "";
-      case Verdict.Unclear it ->
+      case RegressionVerdict.Passed _ -> "";
+      case RegressionVerdict.Unclear it ->
           "Unclear: %s: %s, but the ranges overlap.\n"
               .formatted(row.row(), String.join(", ", it.details()));
-      case Verdict.Regressed it ->
+      case RegressionVerdict.Regressed it ->
           "LOST: %s: %s.\n".formatted(row.row(), String.join(", ", it.details()));
-      case Verdict.NotMeasured it ->
+      case RegressionVerdict.NotMeasured it ->
           "NOT MEASURED: %s, after %d and %d rounds: %s\n"
               .formatted(
                   row.row(), row.first().size(), row.second().size(), firstLine(it.details()));
@@ -125,7 +126,7 @@ final class ComparisonText {
 
   private String conclusion() {
     if (comparison.isPartial()) return "PARTIAL: some rows could not be measured.\n";
-    if (comparison.exitCode() == Comparison.EXIT_REGRESSED) return "";
+    if (comparison.exitCode() == CommitComparison.EXIT_REGRESSED) return "";
     return "No regression: no metric is more than %s %% worse with non-overlapping ranges.\n"
         .formatted(comparison.threshold());
   }

@@ -1,9 +1,9 @@
 package io.quorate.bench.compare;
 
 import io.quorate.bench.turns.AlternatingRunner;
-import io.quorate.bench.turns.Machine;
+import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.turns.MachineInfo;
 import io.quorate.bench.turns.ProgressLog;
-import io.quorate.bench.turns.RowMeasurement;
 import io.quorate.json.Json;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -28,13 +28,13 @@ public final class Main {
    */
   private static final int EXIT_REGRESSED = 10;
 
-  private final Options options;
+  private final CompareOptions options;
   private final String command;
   private final QuorateBuild head;
   private final QuorateBuild commit;
   private final Map<String, String> versions = new TreeMap<>();
 
-  private Main(Options options, String command, QuorateBuild head, QuorateBuild commit) {
+  private Main(CompareOptions options, String command, QuorateBuild head, QuorateBuild commit) {
     this.options = options;
     this.command = command;
     this.head = head;
@@ -42,7 +42,7 @@ public final class Main {
   }
 
   public static void main(String[] arguments) throws Exception {
-    var options = Options.orExit(arguments);
+    var options = CompareOptions.orExit(arguments);
     var head = new QuorateBuild("HEAD", Path.of("../cli/target/quorate.jar").toRealPath());
     var commit = new QuorateBuild(property("commit"), Path.of(property("jar")));
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stopAll(head, commit), "compare-end"));
@@ -69,10 +69,10 @@ public final class Main {
    */
   private int run(Path directory) throws IOException, InterruptedException {
     var output = ProgressLog.reserveStdout();
-    var machine = Machine.of(directory);
+    var machine = MachineInfo.of(directory);
     var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     ProgressLog.line("%s%n%s, %s", command, machine, began);
-    var comparison = new Comparison(commit.name(), options.threshold(), measure(directory));
+    var comparison = new CommitComparison(commit.name(), options.threshold(), measure(directory));
     output.printf(
         "%s%n%s, %s%nHEAD is %s, compared with %s; %s%n%s%n",
         command, machine, began, property("head"), commit.name(), versions, warnings(machine));
@@ -83,12 +83,12 @@ public final class Main {
     } else {
       DurableFiles.deleteTree(directory);
     }
-    return comparison.exitCode() == Comparison.EXIT_REGRESSED
+    return comparison.exitCode() == CommitComparison.EXIT_REGRESSED
         ? EXIT_REGRESSED
         : comparison.exitCode();
   }
 
-  private List<RowMeasurement> measure(Path directory) throws InterruptedException {
+  private List<CaseMeasurement> measure(Path directory) throws InterruptedException {
     try (head;
         commit) {
       try {
@@ -97,10 +97,10 @@ public final class Main {
       } catch (IOException | RuntimeException | AssertionError e) {
         ProgressLog.warn("CANNOT START THE CLUSTERS: %s", e);
         return options.rows().stream()
-            .map(row -> new RowMeasurement(row, List.of(), List.of(), e.toString()))
+            .map(row -> new CaseMeasurement(row, List.of(), List.of(), e.toString()))
             .toList();
       }
-      var rows = new ArrayList<RowMeasurement>();
+      var rows = new ArrayList<CaseMeasurement>();
       var runner = new AlternatingRunner(head, commit, options.durations());
       for (var row : options.rows()) rows.add(runner.measure(row));
       return rows;
@@ -113,7 +113,7 @@ public final class Main {
   }
 
   /** Returns one warning line for each condition that makes the comparison less reliable. */
-  private String warnings(Machine machine) throws IOException {
+  private String warnings(MachineInfo machine) throws IOException {
     var warnings = new StringBuilder();
     if (machine.isInMemory())
       warnings.append("THE DATA IS IN MEMORY: the results do not include the cost of fsync.\n");
@@ -124,7 +124,8 @@ public final class Main {
     return warnings.toString();
   }
 
-  private void write(Machine machine, Instant began, Comparison comparison) throws IOException {
+  private void write(MachineInfo machine, Instant began, CommitComparison comparison)
+      throws IOException {
     var file = options.json();
     if (file == null) return;
     var durations = options.durations();

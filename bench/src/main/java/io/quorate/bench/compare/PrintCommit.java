@@ -8,6 +8,6 @@ public final class PrintCommit {
   private PrintCommit() {}
 
   public static void main(String[] arguments) {
-    System.out.println(Options.orExit(arguments).commit());
+    System.out.println(CompareOptions.orExit(arguments).commit());
   }
 }

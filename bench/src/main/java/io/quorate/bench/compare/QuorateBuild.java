@@ -1,10 +1,10 @@
 package io.quorate.bench.compare;
 
+import io.quorate.bench.turns.BenchmarkCase;
 import io.quorate.bench.turns.LoadDriver;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Store;
+import io.quorate.bench.turns.RunningStore;
 import io.quorate.harness.os.LogFile;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.json.Json;
 import java.io.File;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * own jars. This class relies only on the stable, scriptable parts of the CLI and makes no
  * assumptions about the wire protocol.
  */
-final class QuorateBuild implements Store {
+final class QuorateBuild implements RunningStore {
   private static final int NODES = 3;
 
   private static final int TAIL = 20;
@@ -49,7 +49,7 @@ final class QuorateBuild implements Store {
    */
   private volatile @Nullable Path directory;
 
-  private volatile @Nullable Generator generator;
+  private volatile @Nullable LoadGeneratorProcess generator;
 
   QuorateBuild(String name, Path jar) {
     this.name = name;
@@ -86,12 +86,12 @@ final class QuorateBuild implements Store {
   @Override
   public void start(Path path) throws IOException, InterruptedException {
     directory = path;
-    var port = Integer.toString(Ports.blocks(NODES));
+    var port = Integer.toString(PortAllocator.blocks(NODES));
     var up = quorate("up", "--data", path + "", "--nodes", NODES + "", "--base-port", port);
     if (Json.parse(up) instanceof Map<?, ?> json && json.get("nodes") instanceof List<?> all) {
       nodes = all.stream().map(node -> Node.of((Map<?, ?>) node)).toList();
     }
-    generator = new Generator(libraries(), nodes.stream().map(Node::address).toList());
+    generator = new LoadGeneratorProcess(libraries(), nodes.stream().map(Node::address).toList());
   }
 
   /** Runs a CLI command of this build and returns its JSON output. */
@@ -128,7 +128,7 @@ final class QuorateBuild implements Store {
   }
 
   @Override
-  public LoadDriver loadDriver(Row row) {
+  public LoadDriver loadDriver(BenchmarkCase row) {
     var started = generator;
     if (started == null) throw new IllegalStateException(name + " was not started");
     return started.callers(row);

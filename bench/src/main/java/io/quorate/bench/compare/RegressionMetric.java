@@ -1,7 +1,7 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Round;
-import io.quorate.bench.turns.Spread;
+import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.turns.RoundResult;
 import java.util.List;
 
 /** A metric that is checked for regressions. */
@@ -11,7 +11,7 @@ enum RegressionMetric {
    */
   NODES_CPU("the nodes' CPU time per operation is %.1f %% higher") {
     @Override
-    double of(Round round) {
+    double of(RoundResult round) {
       return round.serverCpu();
     }
 
@@ -22,7 +22,7 @@ enum RegressionMetric {
   },
   RATE("the rate is %.1f %% lower") {
     @Override
-    double of(Round round) {
+    double of(RoundResult round) {
       return round.opsPerSecond();
     }
 
@@ -38,7 +38,7 @@ enum RegressionMetric {
     this.messageFormat = messageFormat;
   }
 
-  abstract double of(Round round);
+  abstract double of(RoundResult round);
 
   /**
    * Returns by how many percent HEAD's median is worse than the baseline's. The result is negative
@@ -46,11 +46,11 @@ enum RegressionMetric {
    */
   abstract double percentWorse(double head, double commit);
 
-  private Spread spread(List<Round> rounds) {
-    return Spread.of(rounds, this::of);
+  private MedianAndRange spread(List<RoundResult> rounds) {
+    return MedianAndRange.of(rounds, this::of);
   }
 
-  double percentWorse(List<Round> head, List<Round> commit) {
+  double percentWorse(List<RoundResult> head, List<RoundResult> commit) {
     return percentWorse(spread(head).median(), spread(commit).median());
   }
 
@@ -58,7 +58,7 @@ enum RegressionMetric {
    * Returns whether this metric's range (minimum to maximum) over HEAD's rounds is disjoint from
    * its range over the baseline's rounds.
    */
-  boolean rangesAreDisjoint(List<Round> head, List<Round> commit) {
+  boolean rangesAreDisjoint(List<RoundResult> head, List<RoundResult> commit) {
     return !spread(head).overlaps(spread(commit));
   }
 

@@ -49,9 +49,9 @@ public class ApplyBench {
   @Param("100000")
   public long changes;
 
-  private final Puts puts = new Puts();
+  private final PutGenerator puts = new PutGenerator();
   private final LoadedEngine engine = new LoadedEngine(puts);
-  private final Writer writer = new Writer(engine.sessionId());
+  private final EntryBatcher writer = new EntryBatcher(engine.sessionId());
 
   @Setup
   public void limitChanges() {
@@ -70,7 +70,7 @@ public class ApplyBench {
 
     @Setup
     public void fill(ApplyBench bench, BenchmarkParams params) {
-      entries.fill(bench.engine.sessionId(), params.getOpsPerInvocation(), new Puts());
+      entries.fill(bench.engine.sessionId(), params.getOpsPerInvocation(), new PutGenerator());
     }
   }
 

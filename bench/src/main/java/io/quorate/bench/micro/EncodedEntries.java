@@ -16,8 +16,8 @@ final class EncodedEntries {
   private static final byte ACKNOWLEDGED_TAG = 0x18;
 
   /**
-   * The encoded size of a sequence number including its tag. {@link Sequences} keeps this size
-   * constant.
+   * The encoded size of a sequence number including its tag. {@link SequenceGenerator} keeps this
+   * size constant.
    */
   private static final int NUMBER_BYTES = 6;
 
@@ -44,13 +44,13 @@ final class EncodedEntries {
   }
 
   private final List<Template> templates = new ArrayList<>();
-  private final Sequences sequences = new Sequences();
+  private final SequenceGenerator sequences = new SequenceGenerator();
   private int nextTemplate;
 
   /** Encodes entries of {@code count} puts each, about 100,000 puts in total. */
-  void fill(long sessionId, int count, Puts puts) {
+  void fill(long sessionId, int count, PutGenerator puts) {
     for (var left = PUTS; left > 0; left -= count) {
-      var bytes = EntryCodec.encode(new Writer(sessionId).next(count, puts::next));
+      var bytes = EntryCodec.encode(new EntryBatcher(sessionId).next(count, puts::next));
       templates.add(new Template(bytes, count));
     }
   }
@@ -64,7 +64,7 @@ final class EncodedEntries {
   }
 
   private static int[] offsets(byte[] entry, int count) {
-    var written = new Sequences();
+    var written = new SequenceGenerator();
     var first = written.begin(count);
     var offsets = new int[count];
     var pattern = new byte[2 * NUMBER_BYTES];

@@ -33,9 +33,9 @@ final class LoadedEngine implements AutoCloseable {
   private long index;
   private long lastFlushNanos = System.nanoTime(); // confined to the flusher thread
 
-  LoadedEngine(Puts puts) {
+  LoadedEngine(PutGenerator puts) {
     sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();
-    for (var key = 0; key < Puts.KEYS; key += LOAD_BATCH_SIZE) {
+    for (var key = 0; key < PutGenerator.KEYS; key += LOAD_BATCH_SIZE) {
       var chunk =
           IntStream.range(key, key + LOAD_BATCH_SIZE)
               .mapToObj(puts::to)
@@ -69,7 +69,7 @@ final class LoadedEngine implements AutoCloseable {
   }
 
   private static Entry entry(List<ProposedCommand> commands) {
-    return new Entry(Writer.TIME_MS, Writer.TIME_MS, commands);
+    return new Entry(EntryBatcher.TIME_MS, EntryBatcher.TIME_MS, commands);
   }
 
   @Override

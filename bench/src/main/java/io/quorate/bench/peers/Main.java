@@ -1,8 +1,8 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.peers.Result.Compared;
-import io.quorate.bench.peers.Result.Failed;
-import io.quorate.bench.turns.Machine;
+import io.quorate.bench.peers.PeerResult.Compared;
+import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.turns.MachineInfo;
 import io.quorate.bench.turns.ProgressLog;
 import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
@@ -24,17 +24,17 @@ import java.util.TreeMap;
  * docs/concepts/performance.md}.
  */
 public final class Main {
-  private final Options options;
+  private final PeerBenchOptions options;
   private final String command;
   private final Map<String, String> versions = new TreeMap<>();
 
-  private Main(Options options, String command) {
+  private Main(PeerBenchOptions options, String command) {
     this.options = options;
     this.command = command;
   }
 
   public static void main(String[] arguments) throws Exception {
-    var options = Options.orExit(arguments);
+    var options = PeerBenchOptions.orExit(arguments);
     Runtime.getRuntime().addShutdownHook(new Thread(Main::killChildren, "peers-end"));
     System.exit(new Main(options, "bench/peers " + String.join(" ", arguments)).run());
   }
@@ -49,25 +49,25 @@ public final class Main {
     var output = ProgressLog.reserveStdout();
     var base = Files.createDirectories(Path.of("target", "peers").toAbsolutePath());
     var directory = Files.createTempDirectory(base, "run-");
-    var machine = Machine.of(directory);
+    var machine = MachineInfo.of(directory);
     var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     ProgressLog.line("%s%n%s, %s", command, machine, began);
     if (machine.isInMemory())
       ProgressLog.warn("%s is in memory: the results do not include the cost of fsync", directory);
-    var results = new ArrayList<Result>();
+    var results = new ArrayList<PeerResult>();
     for (var mode : options.modes()) {
       results.addAll(compare(mode, directory.resolve(mode.configName())));
     }
-    results.sort(Comparator.comparing(Result::row));
+    results.sort(Comparator.comparing(PeerResult::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);
     output.print(ResultText.of(results));
     write(machine, began, results);
     return results.stream().anyMatch(Compared.class::isInstance) ? 0 : 1;
   }
 
-  private List<Result> compare(ReplicationMode mode, Path directory)
+  private List<PeerResult> compare(ReplicationMode mode, Path directory)
       throws IOException, InterruptedException {
-    var results = new ArrayList<Result>();
+    var results = new ArrayList<PeerResult>();
     try (var pairs = new PeerComparison(options, mode, versions)) {
       for (var name : options.peers()) {
         Peer peer;
@@ -88,7 +88,8 @@ public final class Main {
     return results;
   }
 
-  private void write(Machine machine, Instant began, List<Result> results) throws IOException {
+  private void write(MachineInfo machine, Instant began, List<PeerResult> results)
+      throws IOException {
     var file = options.json();
     if (file == null) return;
     var document =

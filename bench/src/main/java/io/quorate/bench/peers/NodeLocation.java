@@ -1,6 +1,6 @@
 package io.quorate.bench.peers;
 
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public record NodeLocation(String name, Path directory, int port) {
     var locations = new ArrayList<NodeLocation>();
     for (var number = 1; number <= NODES; number++) {
       var name = "n" + number;
-      var port = Ports.block();
+      var port = PortAllocator.block();
       locations.add(new NodeLocation(name, Files.createDirectories(directory.resolve(name)), port));
     }
     return List.copyOf(locations);

@@ -1,12 +1,12 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.peers.Result.Compared;
-import io.quorate.bench.peers.Result.Failed;
-import io.quorate.bench.peers.Result.NotOffered;
+import io.quorate.bench.peers.PeerResult.Compared;
+import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.peers.PeerResult.NotOffered;
 import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.BenchmarkCase;
 import io.quorate.bench.turns.ProgressLog;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Store;
+import io.quorate.bench.turns.RunningStore;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * at a time, and they are measured alternately.
  */
 final class PeerComparison implements AutoCloseable {
-  private final Options options;
+  private final PeerBenchOptions options;
   private final ReplicationMode mode;
   private final QuoratePeer quorate;
   private final Map<String, String> versions;
@@ -33,7 +33,7 @@ final class PeerComparison implements AutoCloseable {
   private @Nullable AlternatingRunner previousRunner;
 
   /** Creates a comparison that records the version of each started store in {@code versions}. */
-  PeerComparison(Options options, ReplicationMode mode, Map<String, String> versions) {
+  PeerComparison(PeerBenchOptions options, ReplicationMode mode, Map<String, String> versions) {
     this.options = options;
     this.mode = mode;
     this.quorate = new QuoratePeer(options.compilers(), mode);
@@ -44,13 +44,13 @@ final class PeerComparison implements AutoCloseable {
    * Runs all selected benchmark cases on Quorate and on {@code peer}. Both stores keep their data
    * in {@code directory}.
    */
-  List<Result> compare(Peer peer, Path directory) throws IOException, InterruptedException {
+  List<PeerResult> compare(Peer peer, Path directory) throws IOException, InterruptedException {
     // Some libraries load classes through the context class loader, which their threads inherit.
     Thread.currentThread().setContextClassLoader(peer.getClass().getClassLoader());
     try (peer) {
       if (!peer.replicate(mode)) {
         return options.rows().stream()
-            .<Result>map(row -> new NotOffered(peer.name(), mode, row))
+            .<PeerResult>map(row -> new NotOffered(peer.name(), mode, row))
             .toList();
       }
       if (!started) start(quorate, directory);
@@ -60,7 +60,7 @@ final class PeerComparison implements AutoCloseable {
       } catch (IOException | RuntimeException | AssertionError e) {
         return failed(options, mode, peer.name(), "failed to start: " + e);
       }
-      var results = new ArrayList<Result>();
+      var results = new ArrayList<PeerResult>();
       var runner =
           previousRunner == null
               ? new AlternatingRunner(quorate, peer, options.durations())
@@ -71,7 +71,7 @@ final class PeerComparison implements AutoCloseable {
     }
   }
 
-  private void start(Store store, Path directory) throws IOException, InterruptedException {
+  private void start(RunningStore store, Path directory) throws IOException, InterruptedException {
     AlternatingRunner.start(store, directory);
     versions.put(store.name(), store.version());
   }
@@ -79,12 +79,16 @@ final class PeerComparison implements AutoCloseable {
   /**
    * Prints a prominent warning and returns a failed result for each of the store's benchmark cases.
    */
-  static List<Result> failed(Options options, ReplicationMode mode, String peer, String reason) {
+  static List<PeerResult> failed(
+      PeerBenchOptions options, ReplicationMode mode, String peer, String reason) {
     ProgressLog.warn("SKIPPING %s: %s", peer, reason);
-    return options.rows().stream().<Result>map(row -> new Failed(peer, mode, row, reason)).toList();
+    return options.rows().stream()
+        .<PeerResult>map(row -> new Failed(peer, mode, row, reason))
+        .toList();
   }
 
-  private Result compare(AlternatingRunner runner, Peer peer, Row row) throws InterruptedException {
+  private PeerResult compare(AlternatingRunner runner, Peer peer, BenchmarkCase row)
+      throws InterruptedException {
     var meaning = peer.meaning(row);
     if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
     var term = quorate.term();

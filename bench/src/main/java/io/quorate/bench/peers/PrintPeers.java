@@ -9,6 +9,6 @@ public final class PrintPeers {
   private PrintPeers() {}
 
   public static void main(String[] arguments) {
-    Options.orExit(arguments).peers().forEach(System.out::println);
+    PeerBenchOptions.orExit(arguments).peers().forEach(System.out::println);
   }
 }

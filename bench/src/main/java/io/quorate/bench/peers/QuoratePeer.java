@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Compilers;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
+import io.quorate.bench.turns.JitCompilers;
 import io.quorate.bench.turns.QuorateClients;
-import io.quorate.bench.turns.Row;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.server.config.ReplicationMode;
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * JIT compilers, and clients are configured as in {@code quorate bench}.
  */
 final class QuoratePeer implements Peer {
-  private final Compilers compilers;
+  private final JitCompilers compilers;
   private final ReplicationMode mode;
   private @Nullable Cluster cluster;
 
-  QuoratePeer(Compilers compilers, ReplicationMode mode) {
+  QuoratePeer(JitCompilers compilers, ReplicationMode mode) {
     this.compilers = compilers;
     this.mode = mode;
   }
@@ -32,7 +32,7 @@ final class QuoratePeer implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     return Optional.of(row.separate() ? row.callers() + " clients" : "one client");
   }
 
@@ -70,7 +70,7 @@ final class QuoratePeer implements Peer {
   }
 
   @Override
-  public Clients clients(Row row) {
+  public ClientPool clients(BenchmarkCase row) {
     return QuorateClients.open(running().nodes().stream().map(ClusterNode::address).toList(), row);
   }
 

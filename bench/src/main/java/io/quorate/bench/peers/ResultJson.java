@@ -1,17 +1,17 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.peers.Result.Compared;
-import io.quorate.bench.peers.Result.Failed;
-import io.quorate.bench.peers.Result.NotOffered;
-import io.quorate.bench.turns.Round;
-import io.quorate.bench.turns.Spread;
+import io.quorate.bench.peers.PeerResult.Compared;
+import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.peers.PeerResult.NotOffered;
+import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.turns.RoundResult;
 import io.quorate.json.Json;
 
 /** Formats a result as JSON, including every round. Times are in microseconds. */
 final class ResultJson {
   private ResultJson() {}
 
-  static Json.Fields of(Result result) {
+  static Json.Fields of(PeerResult result) {
     var fields =
         Json.fields()
             .add("row", result.row().toString())
@@ -24,15 +24,15 @@ final class ResultJson {
               .add("meaning", it.meaning())
               .add("ratio", ratio(it))
               .add("elections", it.elections())
-              .add("quorate_rounds", it.quorate().stream().map(Round::json).toList())
-              .add("peer_rounds", it.peerRounds().stream().map(Round::json).toList());
+              .add("quorate_rounds", it.quorate().stream().map(RoundResult::json).toList())
+              .add("peer_rounds", it.peerRounds().stream().map(RoundResult::json).toList());
       case NotOffered it -> fields.add("outcome", "not_offered");
       case Failed it -> fields.add("outcome", "failed").add("why", it.reason());
     };
   }
 
   private static double ratio(Compared it) {
-    return Spread.of(it.quorate(), Round::opsPerSecond).median()
-        / Spread.of(it.peerRounds(), Round::opsPerSecond).median();
+    return MedianAndRange.of(it.quorate(), RoundResult::opsPerSecond).median()
+        / MedianAndRange.of(it.peerRounds(), RoundResult::opsPerSecond).median();
   }
 }

@@ -4,13 +4,13 @@ import static java.util.stream.Collectors.flatMapping;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
-import io.quorate.bench.peers.Result.Compared;
-import io.quorate.bench.peers.Result.Failed;
-import io.quorate.bench.peers.Result.NotOffered;
-import io.quorate.bench.turns.Round;
+import io.quorate.bench.peers.PeerResult.Compared;
+import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.peers.PeerResult.NotOffered;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.turns.RoundResult;
 import io.quorate.bench.turns.RoundsText;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Spread;
 import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.StringJoiner;
@@ -31,7 +31,7 @@ final class ResultText {
 
   private ResultText() {}
 
-  static String of(List<Result> results) {
+  static String of(List<PeerResult> results) {
     var text = new StringBuilder(table(results).toString()).append(LEGEND);
     latencies(results, text);
     meanings(results, text);
@@ -42,7 +42,7 @@ final class ResultText {
     return text.toString();
   }
 
-  private static Table table(List<Result> results) {
+  private static Table table(List<PeerResult> results) {
     var table =
         new Table(
             "ROW", "MODE", "PEER", "QUORATE", "PEER'S", "RATIO", "CPU µs", "P50 ms", "P99 ms");
@@ -56,14 +56,14 @@ final class ResultText {
     return table;
   }
 
-  private static void row(Table table, Result result, String reason) {
+  private static void row(Table table, PeerResult result, String reason) {
     table.row(
         result.row(), result.mode().configName(), result.peer(), "-", reason, "-", "-", "-", "-");
   }
 
   private static void row(Table table, Compared it) {
-    var quorateValue = Spread.of(it.quorate(), Round::opsPerSecond);
-    var peerValue = Spread.of(it.peerRounds(), Round::opsPerSecond);
+    var quorateValue = MedianAndRange.of(it.quorate(), RoundResult::opsPerSecond);
+    var peerValue = MedianAndRange.of(it.peerRounds(), RoundResult::opsPerSecond);
     table.row(
         it.row(),
         it.mode().configName(),
@@ -72,24 +72,24 @@ final class ResultText {
         RoundsText.rate(it.peerRounds()),
         "%.2fx".formatted(quorateValue.median() / peerValue.median()),
         cpu(it.quorate()) + " / " + cpu(it.peerRounds()),
-        millis(it, Round::p50),
-        millis(it, Round::p99));
+        millis(it, RoundResult::p50),
+        millis(it, RoundResult::p99));
   }
 
-  private static String cpu(List<Round> rounds) {
+  private static String cpu(List<RoundResult> rounds) {
     return "%.1f+%.1f"
         .formatted(
-            Spread.of(rounds, Round::serverCpu).median(),
-            Spread.of(rounds, Round::clientCpu).median());
+            MedianAndRange.of(rounds, RoundResult::serverCpu).median(),
+            MedianAndRange.of(rounds, RoundResult::clientCpu).median());
   }
 
-  private static String millis(Compared it, ToDoubleFunction<Round> micros) {
+  private static String millis(Compared it, ToDoubleFunction<RoundResult> micros) {
     return RoundsText.millis(it.quorate(), micros)
         + " / "
         + RoundsText.millis(it.peerRounds(), micros);
   }
 
-  private static Stream<Compared> compared(List<Result> results) {
+  private static Stream<Compared> compared(List<PeerResult> results) {
     return results.stream().filter(Compared.class::isInstance).map(Compared.class::cast);
   }
 
@@ -97,7 +97,7 @@ final class ResultText {
    * Appends Quorate's median latency in each replication mode, relative to the first mode measured
    * for the same benchmark case. This shows the cost of waiting for more replicas.
    */
-  private static void latencies(List<Result> results, StringBuilder text) {
+  private static void latencies(List<PeerResult> results, StringBuilder text) {
     var rows =
         compared(results)
             .collect(
@@ -112,7 +112,7 @@ final class ResultText {
         (row, modes) -> {
           if (modes.size() < 2) return;
           var first = modes.firstEntry();
-          var baseline = Spread.of(first.getValue(), Round::p50).median();
+          var baseline = MedianAndRange.of(first.getValue(), RoundResult::p50).median();
           var medians = new StringJoiner(", ");
           modes.forEach(
               (mode, rounds) ->
@@ -120,14 +120,14 @@ final class ResultText {
                       "%s %s ms (%.2fx)"
                           .formatted(
                               mode.configName(),
-                              RoundsText.millis(rounds, Round::p50),
-                              Spread.of(rounds, Round::p50).median() / baseline)));
+                              RoundsText.millis(rounds, RoundResult::p50),
+                              MedianAndRange.of(rounds, RoundResult::p50).median() / baseline)));
           text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
         });
   }
 
-  private static void meanings(List<Result> results, StringBuilder text) {
-    var meanings = new TreeMap<String, TreeSet<Row>>();
+  private static void meanings(List<PeerResult> results, StringBuilder text) {
+    var meanings = new TreeMap<String, TreeSet<BenchmarkCase>>();
     compared(results)
         .forEach(
             it ->
@@ -137,18 +137,18 @@ final class ResultText {
     meanings.forEach((meaning, rows) -> text.append("%s %s\n".formatted(meaning, rows)));
   }
 
-  private static String backgroundLoad(List<Result> results) {
+  private static String backgroundLoad(List<PeerResult> results) {
     return RoundsText.backgroundLoad(
         compared(results)
             .flatMap(it -> Stream.concat(it.quorate().stream(), it.peerRounds().stream()))
             .toList());
   }
 
-  private static String opponent(Result result) {
+  private static String opponent(PeerResult result) {
     return "%s (%s)".formatted(result.peer(), result.mode().configName());
   }
 
-  private static void elections(List<Result> results, StringBuilder text) {
+  private static void elections(List<PeerResult> results, StringBuilder text) {
     if (compared(results).findAny().isEmpty()) return;
     var elections = compared(results).filter(it -> it.elections() > 0).toList();
     if (elections.isEmpty()) text.append("Quorate had no elections during the measurement.\n");
@@ -159,12 +159,12 @@ final class ResultText {
     }
   }
 
-  private static void errors(List<Result> results, StringBuilder text) {
+  private static void errors(List<PeerResult> results, StringBuilder text) {
     compared(results)
         .forEach(
             it -> {
-              var quorateValue = Round.errors(it.quorate());
-              var peerValue = Round.errors(it.peerRounds());
+              var quorateValue = RoundResult.errors(it.quorate());
+              var peerValue = RoundResult.errors(it.peerRounds());
               if (quorateValue + peerValue > 0) {
                 text.append(
                     "Errors in %s with %s: Quorate %,d, the peer %,d.\n"
@@ -173,7 +173,7 @@ final class ResultText {
             });
   }
 
-  private static void failures(List<Result> results, StringBuilder text) {
+  private static void failures(List<PeerResult> results, StringBuilder text) {
     var reasons = new TreeSet<String>();
     for (var result : results) {
       if (result instanceof Failed it) reasons.add("%s: %s".formatted(opponent(it), it.reason()));

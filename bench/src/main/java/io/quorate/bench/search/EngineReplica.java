@@ -2,7 +2,7 @@ package io.quorate.bench.search;
 
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.storage.state.StateAccess;
 import java.util.concurrent.CompletableFuture;
 
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public record EngineReplica(Engine engine) implements StateAccess {
   @Override
-  public View view() {
+  public StateView view() {
     return engine.view();
   }
 

@@ -50,9 +50,9 @@ final class EngineSearchBench {
 
   private final Path directory;
   private final int dimension;
-  private final Corpus corpus;
+  private final VectorDataSet corpus;
 
-  EngineSearchBench(Path directory, Corpus corpus) {
+  EngineSearchBench(Path directory, VectorDataSet corpus) {
     this.directory = directory;
     this.dimension = corpus.dimension();
     this.corpus = corpus;
@@ -79,7 +79,7 @@ final class EngineSearchBench {
         await(engine, indexes, vectors.size());
         System.out.printf(
             "engine     recall@%d %.3f%n",
-            Corpus.K, corpus.recall(each -> search(engine, indexes, each)));
+            VectorDataSet.K, corpus.recall(each -> search(engine, indexes, each)));
         var times = new long[2][ROUNDS];
         var lucene = new IndexSearcher(reader);
         for (var round = -WARM_UP; round < ROUNDS; round++) {
@@ -168,12 +168,12 @@ final class EngineSearchBench {
           }
         },
         () -> "");
-    IdleDetector.await(
+    ServerIdleDetector.await(
         () -> ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos());
   }
 
   private List<Integer> search(Engine engine, SearchIndexes indexes, float[] query) {
-    var request = SearchDocuments.newBuilder().setCollection(NAME).setK(Corpus.K);
+    var request = SearchDocuments.newBuilder().setCollection(NAME).setK(VectorDataSet.K);
     for (var each : query) {
       request.addVector(each);
     }
@@ -193,7 +193,7 @@ final class EngineSearchBench {
         lucene.search(
             new KnnFloatVectorQuery(
                 "vector", query, SearchIndex.VectorSnapshot.candidates(dimension)),
-            Corpus.K);
+            VectorDataSet.K);
     var keys = MultiDocValues.getBinaryValues(lucene.getIndexReader(), "key");
     var documents = Arrays.stream(found.scoreDocs).mapToInt(each -> each.doc).sorted().toArray();
     var bytes = 0;

@@ -12,7 +12,7 @@ interface VectorStore extends AutoCloseable {
   /** Bulk-loads the vectors. The store may build its index afterward. */
   void load(List<float[]> vectors) throws Exception;
 
-  /** Returns the numbers of the {@link Corpus#K} nearest vectors. */
+  /** Returns the numbers of the {@link VectorDataSet#K} nearest vectors. */
   List<Integer> nearest(float[] vector) throws Exception;
 
   /**

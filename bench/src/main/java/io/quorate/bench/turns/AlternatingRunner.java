@@ -17,8 +17,8 @@ public final class AlternatingRunner {
    */
   private static final int CLIENT_WARM_UP_SECONDS = 45;
 
-  private final Store first;
-  private final Store second;
+  private final RunningStore first;
+  private final RunningStore second;
   private final Durations durations;
   private final Set<OperationKind> warm = EnumSet.noneOf(OperationKind.class);
   private final Set<OperationKind> firstIsWarm;
@@ -34,12 +34,15 @@ public final class AlternatingRunner {
   public record Durations(int rounds, int seconds, int warmUp) {}
 
   /** Creates a runner for two stores that were started with {@link #start}. */
-  public AlternatingRunner(Store first, Store second, Durations durations) {
+  public AlternatingRunner(RunningStore first, RunningStore second, Durations durations) {
     this(first, second, durations, EnumSet.noneOf(OperationKind.class));
   }
 
   private AlternatingRunner(
-      Store first, Store second, Durations durations, Set<OperationKind> firstIsWarm) {
+      RunningStore first,
+      RunningStore second,
+      Durations durations,
+      Set<OperationKind> firstIsWarm) {
     this.firstIsWarm = firstIsWarm;
     this.first = first;
     this.second = second;
@@ -50,16 +53,17 @@ public final class AlternatingRunner {
    * Returns a runner that compares this runner's first store with {@code other}. The first store is
    * not warmed up again.
    */
-  public AlternatingRunner against(Store other) {
+  public AlternatingRunner against(RunningStore other) {
     return new AlternatingRunner(first, other, durations, firstIsWarm);
   }
 
   /**
    * Starts a store in a subdirectory of {@code directory} named after it, and preloads its keys.
    */
-  public static void start(Store store, Path directory) throws IOException, InterruptedException {
+  public static void start(RunningStore store, Path directory)
+      throws IOException, InterruptedException {
     store.start(directory.resolve(store.name()));
-    try (var driver = store.loadDriver(Row.PUT_256)) {
+    try (var driver = store.loadDriver(BenchmarkCase.PUT_256)) {
       driver.fill();
     }
     ProgressLog.line("%s %s is running and preloaded", store.name(), store.version());
@@ -69,14 +73,15 @@ public final class AlternatingRunner {
    * Measures one benchmark case on both stores. If a round fails, prints a warning and returns the
    * rounds completed so far.
    */
-  public RowMeasurement measure(Row row) throws InterruptedException {
-    var firstRounds = new ArrayList<Round>();
-    var secondRounds = new ArrayList<Round>();
-    return new RowMeasurement(
+  public CaseMeasurement measure(BenchmarkCase row) throws InterruptedException {
+    var firstRounds = new ArrayList<RoundResult>();
+    var secondRounds = new ArrayList<RoundResult>();
+    return new CaseMeasurement(
         row, firstRounds, secondRounds, tryMeasure(row, firstRounds, secondRounds));
   }
 
-  private @Nullable String tryMeasure(Row row, List<Round> firstRounds, List<Round> secondRounds)
+  private @Nullable String tryMeasure(
+      BenchmarkCase row, List<RoundResult> firstRounds, List<RoundResult> secondRounds)
       throws InterruptedException {
     try {
       requireAlive();
@@ -88,7 +93,8 @@ public final class AlternatingRunner {
     }
   }
 
-  private void measure(Row row, List<Round> firstRounds, List<Round> secondRounds)
+  private void measure(
+      BenchmarkCase row, List<RoundResult> firstRounds, List<RoundResult> secondRounds)
       throws IOException, InterruptedException {
     try (var firstDriver = first.loadDriver(row);
         var secondDriver = second.loadDriver(row)) {
@@ -113,14 +119,15 @@ public final class AlternatingRunner {
    * Warms up both stores, once for puts and once for gets, so that the measured code is
    * JIT-compiled.
    */
-  private void warmUp(Row row, LoadDriver firstDriver, LoadDriver secondDriver)
+  private void warmUp(BenchmarkCase row, LoadDriver firstDriver, LoadDriver secondDriver)
       throws IOException, InterruptedException {
     if (!warm.add(row.work().kind()) || durations.warmUp() == 0) return;
     if (firstIsWarm.add(row.work().kind())) warmUp(row, firstDriver, first, second);
     warmUp(row, secondDriver, second, first);
   }
 
-  private void warmUp(Row row, LoadDriver driver, Store store, Store waiting)
+  private void warmUp(
+      BenchmarkCase row, LoadDriver driver, RunningStore store, RunningStore waiting)
       throws IOException, InterruptedException {
     var seconds =
         Math.min(
@@ -129,7 +136,8 @@ public final class AlternatingRunner {
     var _ = driver.measure(0, seconds, store.processes(), waiting.processes());
   }
 
-  private Round measure(Store measured, Store waiting, LoadDriver driver, int number)
+  private RoundResult measure(
+      RunningStore measured, RunningStore waiting, LoadDriver driver, int number)
       throws IOException, InterruptedException {
     requireAlive();
     return driver.measure(number, durations.seconds(), measured.processes(), waiting.processes());

@@ -1,12 +1,12 @@
 package io.quorate.bench.turns;
 
-import io.quorate.harness.load.SecondSample;
+import io.quorate.harness.load.PerSecondSample;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Samples CPU times at the start and end of the measured part of a load run. */
-final class CpuWindow implements Consumer<SecondSample> {
+final class CpuWindow implements Consumer<PerSecondSample> {
   private final List<ProcessHandle> measured;
   private final List<ProcessHandle> waiting;
   private final int first;
@@ -23,7 +23,7 @@ final class CpuWindow implements Consumer<SecondSample> {
   }
 
   @Override
-  public void accept(SecondSample second) {
+  public void accept(PerSecondSample second) {
     if (second.number() == first) begin = CpuTimes.now(measured, waiting);
     if (second.number() == last) end = CpuTimes.now(measured, waiting);
   }

@@ -16,7 +16,8 @@ public interface LoadDriver extends AutoCloseable {
    * @param nodes the processes of the store being measured
    * @param waiting the processes of the idle store
    */
-  Round measure(int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
+  RoundResult measure(
+      int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
       throws IOException, InterruptedException;
 
   @Override

@@ -20,7 +20,7 @@ public final class QuorateClients {
   private QuorateClients() {}
 
   /** Opens the clients for a benchmark case, given the gRPC addresses of all nodes. */
-  public static Clients open(List<String> endpoints, Row row) {
+  public static ClientPool open(List<String> endpoints, BenchmarkCase row) {
     var clients = new ArrayList<QuorateClient>();
     for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints, row.work()));
     var targets =
@@ -28,10 +28,10 @@ public final class QuorateClients {
             .map(client -> client.kv().async())
             .map(kv -> new QuorateTarget(kv, kv))
             .toList();
-    return new Clients(targets, () -> close(clients));
+    return new ClientPool(targets, () -> close(clients));
   }
 
-  private static QuorateClient client(List<String> endpoints, Work work) {
+  private static QuorateClient client(List<String> endpoints, OperationType work) {
     var options =
         switch (work) {
           case PUT, GET -> "";

@@ -2,9 +2,9 @@ package io.quorate.bench.postgresql;
 
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Servers;
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Row;
+import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Runs a PostgreSQL primary, which is the first node, and two standbys. */
-public final class PostgresqlPeer extends Servers implements Peer {
+public final class PostgresqlPeer extends ServerProcesses implements Peer {
   private static final String USER = "bench";
   private static final int TIMEOUT_SECONDS = 10;
 
@@ -52,7 +52,7 @@ public final class PostgresqlPeer extends Servers implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     var description =
         switch (row.work()) {
           case PUT -> "prepared upsert, synchronous_commit " + commit + ", ANY 1 of two standbys";
@@ -150,7 +150,7 @@ public final class PostgresqlPeer extends Servers implements Peer {
    * standbys. One connection per caller lets transactions share an fsync through group commit.
    */
   @Override
-  public Clients clients(Row row) throws IOException {
+  public ClientPool clients(BenchmarkCase row) throws IOException {
     var nodes =
         switch (row.work()) {
           case PUT, GET, GET_LEASE, GET_FOLLOWER -> locations.subList(0, 1);
@@ -165,7 +165,7 @@ public final class PostgresqlPeer extends Servers implements Peer {
       close(targets);
       throw new IOException(e);
     }
-    return new Clients(targets, () -> close(targets));
+    return new ClientPool(targets, () -> close(targets));
   }
 
   private static void close(List<PostgresqlTarget> targets) {

@@ -1,6 +1,6 @@
 package io.quorate.bench.postgresql;
 
-import io.quorate.harness.load.Target;
+import io.quorate.harness.load.LoadTarget;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Sends load over one JDBC connection. The driver blocks, so each connection has its own virtual
  * thread. The caller's next operation starts on that thread too, without a handoff.
  */
-final class PostgresqlTarget implements Target, AutoCloseable {
+final class PostgresqlTarget implements LoadTarget, AutoCloseable {
   /**
    * The table definition. The fill factor leaves room for HOT updates, so a put does not modify the
    * index.

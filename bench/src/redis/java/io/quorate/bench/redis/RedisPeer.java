@@ -6,9 +6,9 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Servers;
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Row;
+import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Runs a Redis primary, which is the first node, and two replicas. */
-public final class RedisPeer extends Servers implements Peer {
+public final class RedisPeer extends ServerProcesses implements Peer {
   private static final long TIMEOUT_MS = 2_000;
   private static final String VERSION = "redis_version:";
 
@@ -47,7 +47,7 @@ public final class RedisPeer extends Servers implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     return switch (row.work()) {
       case PUT ->
           Optional.of(
@@ -127,14 +127,14 @@ public final class RedisPeer extends Servers implements Peer {
    * callers share one connection, as Lettuce recommends.
    */
   @Override
-  public Clients clients(Row row) {
+  public ClientPool clients(BenchmarkCase row) {
     var connections =
         switch (row.work()) {
           case PUT -> openPutConnections(replicas == 0 ? row.connections(1) : row.callers());
           case GET, GET_LEASE, GET_FOLLOWER -> List.of(open(locations.getFirst()));
           case GET_EVENTUAL -> locations.stream().skip(1).map(this::open).toList();
         };
-    return new Clients(
+    return new ClientPool(
         connections.stream().map(each -> new RedisTarget(each, replicas)).toList(),
         () -> connections.forEach(StatefulRedisConnection::close));
   }

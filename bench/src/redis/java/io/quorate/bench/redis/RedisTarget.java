@@ -1,7 +1,7 @@
 package io.quorate.bench.redis;
 
 import io.lettuce.core.api.StatefulRedisConnection;
-import io.quorate.harness.load.Target;
+import io.quorate.harness.load.LoadTarget;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     in the same packet
  */
 record RedisTarget(StatefulRedisConnection<byte[], byte[]> connection, int replicas)
-    implements Target {
+    implements LoadTarget {
   private static final long WAIT_MS = 5_000;
 
   @Override

@@ -7,13 +7,13 @@ import com.alipay.sofa.jraft.rhea.options.configured.BatchingOptionsConfigured;
 import com.alipay.sofa.jraft.rhea.options.configured.MultiRegionRouteTableOptionsConfigured;
 import com.alipay.sofa.jraft.rhea.options.configured.PlacementDriverOptionsConfigured;
 import com.alipay.sofa.jraft.rhea.options.configured.RheaKVStoreOptionsConfigured;
-import io.quorate.bench.peers.Jvm;
+import io.quorate.bench.peers.JavaLauncher;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Servers;
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Work;
+import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
+import io.quorate.bench.turns.OperationType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Runs a three-node RheaKV cluster. */
-public final class RheaKvPeer extends Servers implements Peer {
+public final class RheaKvPeer extends ServerProcesses implements Peer {
   /** The ID of the default region, which covers all keys. */
   private static final long REGION = -1;
 
@@ -49,7 +49,7 @@ public final class RheaKvPeer extends Servers implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     return Optional.of(
         switch (row.work()) {
           case PUT -> row.separate() ? "put, clients that do not batch" : "put, one client";
@@ -65,7 +65,7 @@ public final class RheaKvPeer extends Servers implements Peer {
     var locations = NodeLocation.allocateThree(directory);
     addresses = locations.stream().map(each -> each.address(0)).collect(Collectors.joining(","));
     for (var location : locations) launch(command(location), location.directory());
-    var store = open(Row.PUT_1);
+    var store = open(BenchmarkCase.PUT_1);
     try {
       var ready = "ready".getBytes(StandardCharsets.UTF_8);
       await("RheaKV accepts writes", () -> store.bPut("ready", ready));
@@ -75,14 +75,14 @@ public final class RheaKvPeer extends Servers implements Peer {
   }
 
   private List<String> command(NodeLocation location) {
-    var command = new ArrayList<>(Jvm.command(this, FLAGS));
+    var command = new ArrayList<>(JavaLauncher.command(this, FLAGS));
     command.add(RheaKvServer.class.getName());
     command.addAll(
         List.of(location.directory().toString(), Integer.toString(location.port()), addresses));
     return command;
   }
 
-  private RheaKVStore open(Row row) {
+  private RheaKVStore open(BenchmarkCase row) {
     var regions =
         MultiRegionRouteTableOptionsConfigured.newConfigured()
             .withInitialServerList(REGION, addresses)
@@ -90,7 +90,8 @@ public final class RheaKvPeer extends Servers implements Peer {
     var options =
         RheaKVStoreOptionsConfigured.newConfigured()
             .withClusterName(RheaKvServer.CLUSTER)
-            .withOnlyLeaderRead(row.work() == Work.GET || row.work() == Work.GET_LEASE)
+            .withOnlyLeaderRead(
+                row.work() == OperationType.GET || row.work() == OperationType.GET_LEASE)
             .withPlacementDriverOptions(
                 PlacementDriverOptionsConfigured.newConfigured()
                     .withFake(true)
@@ -121,15 +122,15 @@ public final class RheaKvPeer extends Servers implements Peer {
 
   @Override
   public String version() {
-    return Jvm.version(this, "jraft-rheakv-core");
+    return JavaLauncher.version(this, "jraft-rheakv-core");
   }
 
   @Override
-  public Clients clients(Row row) {
+  public ClientPool clients(BenchmarkCase row) {
     var stores = new ArrayList<RheaKVStore>();
     for (var i = 0; i < row.connections(1); i++) stores.add(open(row));
-    var safe = row.work() != Work.GET_EVENTUAL;
-    return new Clients(
+    var safe = row.work() != OperationType.GET_EVENTUAL;
+    return new ClientPool(
         stores.stream().map(store -> new RheaKvTarget(store, safe)).toList(),
         () -> stores.forEach(RheaKVStore::shutdown));
   }

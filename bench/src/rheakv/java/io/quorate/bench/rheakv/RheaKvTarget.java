@@ -1,7 +1,7 @@
 package io.quorate.bench.rheakv;
 
 import com.alipay.sofa.jraft.rhea.client.RheaKVStore;
-import io.quorate.harness.load.Target;
+import io.quorate.harness.load.LoadTarget;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param safe whether gets are linearizable
  */
-record RheaKvTarget(RheaKVStore store, boolean safe) implements Target {
+record RheaKvTarget(RheaKVStore store, boolean safe) implements LoadTarget {
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
     return store.put(key, value);

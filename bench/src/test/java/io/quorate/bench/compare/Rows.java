@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.Round;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.RowMeasurement;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.turns.RoundResult;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -16,20 +16,20 @@ final class Rows {
    * Returns a measurement of one benchmark case whose rounds have the given CPU times and
    * throughputs.
    */
-  static RowMeasurement of(
+  static CaseMeasurement of(
       List<Double> headCpu, List<Double> commitCpu, List<Double> head, List<Double> commit) {
     return row(null, rounds(headCpu, head), rounds(commitCpu, commit));
   }
 
-  static RowMeasurement ofRates(List<Double> head, List<Double> commit) {
+  static CaseMeasurement ofRates(List<Double> head, List<Double> commit) {
     return of(same(head), same(commit), head, commit);
   }
 
-  static RowMeasurement ofCpu(List<Double> head, List<Double> commit) {
+  static CaseMeasurement ofCpu(List<Double> head, List<Double> commit) {
     return of(head, commit, same(head), same(commit));
   }
 
-  static RowMeasurement broken(String reason, List<Double> head, List<Double> commit) {
+  static CaseMeasurement broken(String reason, List<Double> head, List<Double> commit) {
     return row(reason, rounds(same(head), head), rounds(same(commit), commit));
   }
 
@@ -37,14 +37,15 @@ final class Rows {
     return Collections.nCopies(others.size(), 1_000.0);
   }
 
-  private static RowMeasurement row(
-      @Nullable String failure, List<Round> head, List<Round> commit) {
-    return new RowMeasurement(Row.PUT_256, head, commit, failure);
+  private static CaseMeasurement row(
+      @Nullable String failure, List<RoundResult> head, List<RoundResult> commit) {
+    return new CaseMeasurement(BenchmarkCase.PUT_256, head, commit, failure);
   }
 
-  private static List<Round> rounds(List<Double> cpu, List<Double> rates) {
+  private static List<RoundResult> rounds(List<Double> cpu, List<Double> rates) {
     return IntStream.range(0, rates.size())
-        .mapToObj(i -> new Round(i + 1, 10, rates.get(i), 1_000, 2_000, 0, cpu.get(i), 15, 0, 0.1))
+        .mapToObj(
+            i -> new RoundResult(i + 1, 10, rates.get(i), 1_000, 2_000, 0, cpu.get(i), 15, 0, 0.1))
         .toList();
   }
 }

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.peers.Result.Compared;
-import io.quorate.bench.peers.Result.Failed;
-import io.quorate.bench.peers.Result.NotOffered;
-import io.quorate.bench.turns.Round;
-import io.quorate.bench.turns.Row;
+import io.quorate.bench.peers.PeerResult.Compared;
+import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.peers.PeerResult.NotOffered;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.RoundResult;
 import io.quorate.server.config.ReplicationMode;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the result table shows medians and reports every failure. */
 class ResultTextTest {
-  private static final Result COMPARED = compared(0);
+  private static final PeerResult COMPARED = compared(0);
 
   @Test
   void computesTheRatioFromTheMedians() {
@@ -37,8 +37,8 @@ class ResultTextTest {
         ResultText.of(
             List.of(
                 COMPARED,
-                new NotOffered("redis", CONSENSUS, Row.GET_FOLLOWER_256),
-                new Failed("rheakv", CONSENSUS, Row.PUT_256, "it is not there")));
+                new NotOffered("redis", CONSENSUS, BenchmarkCase.GET_FOLLOWER_256),
+                new Failed("rheakv", CONSENSUS, BenchmarkCase.PUT_256, "it is not there")));
     assertTrue(text.contains("not offered"), text);
     assertTrue(text.contains("FAILED"), text);
     assertTrue(text.contains("SKIPPED: rheakv (consensus): it is not there\n"), text);
@@ -71,29 +71,29 @@ class ResultTextTest {
     assertEquals(4, assertInstanceOf(List.class, fields.get("peer_rounds")).size());
   }
 
-  private static Result compared(long elections) {
+  private static PeerResult compared(long elections) {
     return new Compared(
         "etcd",
         CONSENSUS,
-        Row.PUT_256,
+        BenchmarkCase.PUT_256,
         "Put",
         rounds(300, 100, 200),
         rounds(90, 110, 100, 120),
         elections);
   }
 
-  private static Result compared(ReplicationMode mode, double p50) {
-    var rounds = List.of(new Round(1, 10, 100, p50, 2_000, 0, 30, 15, 0, 0.1));
-    return new Compared("redis", mode, Row.PUT_256, "SET", rounds, rounds, 0);
+  private static PeerResult compared(ReplicationMode mode, double p50) {
+    var rounds = List.of(new RoundResult(1, 10, 100, p50, 2_000, 0, 30, 15, 0, 0.1));
+    return new Compared("redis", mode, BenchmarkCase.PUT_256, "SET", rounds, rounds, 0);
   }
 
-  private static String line(Result result) {
+  private static String line(PeerResult result) {
     return ResultText.of(List.of(result)).lines().skip(1).findFirst().orElseThrow();
   }
 
-  private static List<Round> rounds(double... rates) {
+  private static List<RoundResult> rounds(double... rates) {
     return IntStream.range(0, rates.length)
-        .mapToObj(i -> new Round(i + 1, 10, rates[i], 1_000, 2_000, 0, 30, 15, 0, 0.1))
+        .mapToObj(i -> new RoundResult(i + 1, 10, rates[i], 1_000, 2_000, 0, 30, 15, 0, 0.1))
         .toList();
   }
 }

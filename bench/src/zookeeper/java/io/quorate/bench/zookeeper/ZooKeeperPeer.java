@@ -1,12 +1,12 @@
 package io.quorate.bench.zookeeper;
 
-import io.quorate.bench.peers.Jvm;
+import io.quorate.bench.peers.JavaLauncher;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
-import io.quorate.bench.peers.Servers;
-import io.quorate.bench.turns.Clients;
-import io.quorate.bench.turns.Row;
-import io.quorate.bench.turns.Work;
+import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.ClientPool;
+import io.quorate.bench.turns.OperationType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -23,7 +23,7 @@ import org.apache.zookeeper.ZooDefs.Ids;
  * Runs a three-node ZooKeeper ensemble. Each node uses port offset 0 for clients, 1 for peers and 2
  * for elections.
  */
-public final class ZooKeeperPeer extends Servers implements Peer {
+public final class ZooKeeperPeer extends ServerProcesses implements Peer {
   private static final int SESSIONS = 16;
   private static final int TIMEOUT_MS = 2_000;
 
@@ -52,7 +52,7 @@ public final class ZooKeeperPeer extends Servers implements Peer {
   }
 
   @Override
-  public Optional<String> meaning(Row row) {
+  public Optional<String> meaning(BenchmarkCase row) {
     var description =
         switch (row.work()) {
           case PUT -> "setData at all servers";
@@ -80,7 +80,7 @@ public final class ZooKeeperPeer extends Servers implements Peer {
     Files.writeString(data.resolve("myid"), Integer.toString(number));
     var settings = location.directory().resolve("zoo.cfg");
     Files.writeString(settings, settings(location, data));
-    var command = new ArrayList<>(Jvm.command(this, FLAGS));
+    var command = new ArrayList<>(JavaLauncher.command(this, FLAGS));
     command.addAll(List.of(MAIN, settings.toString()));
     launch(command, location.directory());
   }
@@ -141,7 +141,7 @@ public final class ZooKeeperPeer extends Servers implements Peer {
 
   @Override
   public String version() {
-    return Jvm.version(this, "zookeeper");
+    return JavaLauncher.version(this, "zookeeper");
   }
 
   /**
@@ -149,16 +149,16 @@ public final class ZooKeeperPeer extends Servers implements Peer {
    * case reads from followers.
    */
   @Override
-  public Clients clients(Row row) throws IOException, InterruptedException {
+  public ClientPool clients(BenchmarkCase row) throws IOException, InterruptedException {
     var work = row.work();
-    var followers = work == Work.GET_FOLLOWER || work == Work.GET_EVENTUAL;
+    var followers = work == OperationType.GET_FOLLOWER || work == OperationType.GET_EVENTUAL;
     var used = followers ? locations.subList(1, locations.size()) : locations;
     var sessions = new Sessions();
     var targets = new ArrayList<ZooKeeperTarget>();
     for (var i = 0; i < row.connections(SESSIONS); i++) {
       var session = sessions.open(used.get(i % used.size()).address(0));
-      targets.add(new ZooKeeperTarget(session, work != Work.GET_EVENTUAL));
+      targets.add(new ZooKeeperTarget(session, work != OperationType.GET_EVENTUAL));
     }
-    return new Clients(targets, sessions::close);
+    return new ClientPool(targets, sessions::close);
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.bench.zookeeper;
 
-import io.quorate.harness.load.Failure;
-import io.quorate.harness.load.Target;
+import io.quorate.harness.load.LoadTarget;
+import io.quorate.harness.load.OperationFailure;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.CreateMode;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param synced whether each get is preceded by a sync, which makes the server catch up with the
  *     leader
  */
-record ZooKeeperTarget(ZooKeeper session, boolean synced) implements Target {
+record ZooKeeperTarget(ZooKeeper session, boolean synced) implements LoadTarget {
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
     var path = path(key);
@@ -76,9 +76,9 @@ record ZooKeeperTarget(ZooKeeper session, boolean synced) implements Target {
   }
 
   @Override
-  public Failure failure(Throwable cause) {
+  public OperationFailure failure(Throwable cause) {
     return cause instanceof KeeperException known
-        ? new Failure(known.code().name(), true)
-        : Target.super.failure(cause);
+        ? new OperationFailure(known.code().name(), true)
+        : LoadTarget.super.failure(cause);
   }
 }

@@ -234,7 +234,7 @@ public final class Cluster implements AutoCloseable {
         () -> {
           var data = new HashMap<>(status());
           data.values().removeIf(status -> status.role() == NodeStatus.Role.WITNESS);
-          return new Digests<>(data, dataNodes()).areEqual();
+          return new StateDigestCheck<>(data, dataNodes()).areEqual();
         },
         this::describe);
   }
@@ -246,7 +246,7 @@ public final class Cluster implements AutoCloseable {
   public void check() {
     awaitAllServing();
     awaitEqualDigests();
-    Leaks.awaitNone(nodes.stream().filter(ClusterNode::isUp).toList());
+    ResourceLeakCheck.awaitNone(nodes.stream().filter(ClusterNode::isUp).toList());
     for (var node : nodes) {
       node.log().requireNoErrors(node.name(), allowedErrors);
     }

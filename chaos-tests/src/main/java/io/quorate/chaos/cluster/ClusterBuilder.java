@@ -1,6 +1,6 @@
 package io.quorate.chaos.cluster;
 
-import io.quorate.chaos.Report;
+import io.quorate.chaos.TestLog;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +27,7 @@ public final class ClusterBuilder {
   private String preset = "ci";
   private String heap = "256m";
   private List<String> jvm = List.of();
-  private Site site = Site.LOOPBACK;
+  private NodePlacement site = NodePlacement.LOOPBACK;
   private final Map<String, String> settings = new LinkedHashMap<>();
 
   /**
@@ -110,7 +110,7 @@ public final class ClusterBuilder {
     return this;
   }
 
-  public ClusterBuilder site(Site value) {
+  public ClusterBuilder site(NodePlacement value) {
     site = value;
     return this;
   }
@@ -161,7 +161,7 @@ public final class ClusterBuilder {
   /** Creates the cluster without starting any node. */
   public Cluster build() {
     var directory = directory();
-    var locations = new ArrayList<Site.Location>();
+    var locations = new ArrayList<NodePlacement.Location>();
     var members = new ArrayList<String>();
     for (var number = 1; number <= nodes + laterNodes; number++) {
       var location = site.allocate(number);
@@ -183,11 +183,12 @@ public final class ClusterBuilder {
         : BASE.resolve(name + "-" + ProcessHandle.current().pid() + "-" + System.nanoTime());
   }
 
-  private ClusterNode node(String node, Path directory, Site.Location location, String members) {
+  private ClusterNode node(
+      String node, Path directory, NodePlacement.Location location, String members) {
     var files = new NodeFiles(directory.resolve(node));
     files.create(node, location, members, preset);
     var nodeSettings = new LinkedHashMap<>(settings);
-    if (!site.equals(Site.LOOPBACK)) {
+    if (!site.equals(NodePlacement.LOOPBACK)) {
       nodeSettings.put("insecure", "true");
     }
     var variables = new HashMap<>(environment.apply(new HashMap<>(Map.of("NODE", node))));
@@ -217,7 +218,7 @@ public final class ClusterBuilder {
     cluster.nodes().subList(0, nodes).forEach(ClusterNode::start);
     cluster.awaitWritable(Duration.ofSeconds(90));
     cluster.awaitAllServing();
-    Report.line("%s: up after %d ms", name, (System.nanoTime() - begin) / 1_000_000);
+    TestLog.line("%s: up after %d ms", name, (System.nanoTime() - begin) / 1_000_000);
   }
 
   /**
@@ -235,7 +236,7 @@ public final class ClusterBuilder {
       throw e;
     }
     discard(cluster);
-    Report.line("%s: done after %d s", name, (System.nanoTime() - begin) / 1_000_000_000);
+    TestLog.line("%s: done after %d s", name, (System.nanoTime() - begin) / 1_000_000_000);
   }
 
   /** Stops the cluster and deletes its directory. */
@@ -250,10 +251,10 @@ public final class ClusterBuilder {
 
   /** Prints diagnostics for a failure and stops the cluster. */
   public static void fail(Cluster cluster, Throwable failure) {
-    Report.line("FAILED: %s", failure);
-    Report.line("state: %s", cluster.describe());
+    TestLog.line("FAILED: %s", failure);
+    TestLog.line("state: %s", cluster.describe());
     for (var node : cluster.nodes()) {
-      Report.line("last lines of %s (%s):", node, node.log().path());
+      TestLog.line("last lines of %s (%s):", node, node.log().path());
       System.out.println(node.log().tail(TAIL_LINES));
     }
     // Request thread dumps, which show where a hung node is blocked. They are written to the node

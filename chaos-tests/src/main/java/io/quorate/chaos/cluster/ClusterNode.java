@@ -1,10 +1,10 @@
 package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
-import io.quorate.chaos.Report;
+import io.quorate.chaos.TestLog;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.server.config.RenamedSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,9 +26,9 @@ public final class ClusterNode {
   private final String name;
   private final NodeFiles files;
   private final Launch launch;
-  private volatile Site.Location location;
+  private volatile NodePlacement.Location location;
   private volatile ServerProgram program;
-  private volatile DirectNode direct;
+  private volatile SingleNodeClient direct;
 
   /** The text that marks the end of a JVM thread dump. */
   private static final String END_OF_DUMP = "JNI global refs";
@@ -44,13 +44,13 @@ public final class ClusterNode {
       Map<String, String> settings,
       Map<String, String> environment) {}
 
-  ClusterNode(String name, Site.Location location, NodeFiles files, Launch launch) {
+  ClusterNode(String name, NodePlacement.Location location, NodeFiles files, Launch launch) {
     this.name = name;
     this.location = location;
     this.program = launch.program();
     this.files = files;
     this.launch = launch;
-    this.direct = new DirectNode(address());
+    this.direct = new SingleNodeClient(address());
   }
 
   public String name() {
@@ -93,7 +93,7 @@ public final class ClusterNode {
   }
 
   /** Returns a client that sends requests to this node only. */
-  public DirectNode direct() {
+  public SingleNodeClient direct() {
     return direct;
   }
 
@@ -159,8 +159,9 @@ public final class ClusterNode {
   public void move() {
     requireStopped();
     direct.close();
-    location = new Site.Location(location.host(), Ports.block(), location.prefix());
-    direct = new DirectNode(address());
+    location =
+        new NodePlacement.Location(location.host(), PortAllocator.block(), location.prefix());
+    direct = new SingleNodeClient(address());
   }
 
   /** Swaps the data directories of this node and {@code other}. Both nodes must be stopped. */
@@ -246,7 +247,7 @@ public final class ClusterNode {
           () -> log().count(END_OF_DUMP) > before,
           () -> "no dump");
     } catch (AssertionError e) {
-      Report.line("%s did not dump its threads", name);
+      TestLog.line("%s did not dump its threads", name);
     }
   }
 

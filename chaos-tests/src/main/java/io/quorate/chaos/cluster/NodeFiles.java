@@ -22,7 +22,7 @@ public record NodeFiles(Path directory) {
     return new LogFile(directory.resolve("node.log"));
   }
 
-  void create(String name, Site.Location place, String members, String preset) {
+  void create(String name, NodePlacement.Location place, String members, String preset) {
     var text =
         """
         cluster: quorate

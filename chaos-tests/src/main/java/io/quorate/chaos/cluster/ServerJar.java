@@ -1,6 +1,6 @@
 package io.quorate.chaos.cluster;
 
-import io.quorate.harness.local.NodeJvm;
+import io.quorate.harness.local.NodeJvmOptions;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,11 +21,11 @@ final class ServerJar {
   static List<String> command(String heap, List<String> jvm, ServerProgram program) {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
-    command.addAll(NodeJvm.options());
+    command.addAll(NodeJvmOptions.options());
     command.add("-Xmx" + heap);
     command.addAll(jvm);
     var jar = program.jar().orElseGet(ServerJar::locate);
-    command.addAll(NodeJvm.aotCache(jar));
+    command.addAll(NodeJvmOptions.aotCache(jar));
     var path =
         program.classes().map(more -> jar + File.pathSeparator + more).orElse(jar.toString());
     command.addAll(List.of("-cp", path, program.main()));

@@ -1,6 +1,6 @@
 package io.quorate.chaos.fault;
 
-import io.quorate.chaos.Report;
+import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
@@ -43,7 +43,7 @@ public interface Fault {
       try {
         cluster.client().admin().stepDown();
       } catch (QuorateException e) {
-        Report.line("step-down: %s", String.valueOf(e.getMessage()));
+        TestLog.line("step-down: %s", String.valueOf(e.getMessage()));
       }
     };
   }

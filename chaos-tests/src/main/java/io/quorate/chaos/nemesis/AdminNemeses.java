@@ -1,7 +1,7 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.Await;
-import io.quorate.chaos.Report;
+import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
@@ -64,7 +64,7 @@ final class AdminNemeses {
     try {
       call.run();
     } catch (QuorateException e) {
-      Report.line("%s: %s", description, String.valueOf(e.getMessage()));
+      TestLog.line("%s: %s", description, String.valueOf(e.getMessage()));
     }
   }
 

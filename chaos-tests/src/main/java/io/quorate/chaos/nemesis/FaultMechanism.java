@@ -1,6 +1,6 @@
 package io.quorate.chaos.nemesis;
 
-import io.quorate.chaos.fault.Privileges;
+import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import java.util.Optional;
 
 /**
@@ -39,11 +39,11 @@ public enum FaultMechanism {
   public Optional<String> missing() {
     return switch (this) {
       case PROCESS, ADMIN -> Optional.empty();
-      case NETWORK -> Privileges.missingForNetworks();
-      case DISK -> Privileges.missingForDisks();
-      case SLOW_DISK -> Privileges.missingForSlowDisks();
-      case CPU -> Privileges.missingForStarvation();
-      case CLOCK -> Privileges.missingForClocks();
+      case NETWORK -> FaultInjectionPrivileges.missingForNetworks();
+      case DISK -> FaultInjectionPrivileges.missingForDisks();
+      case SLOW_DISK -> FaultInjectionPrivileges.missingForSlowDisks();
+      case CPU -> FaultInjectionPrivileges.missingForStarvation();
+      case CLOCK -> FaultInjectionPrivileges.missingForClocks();
     };
   }
 }

@@ -3,8 +3,8 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.PartialTransfer;
-import io.quorate.chaos.load.Load;
+import io.quorate.chaos.fault.InterruptedSnapshotTransfer;
+import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ final class FullSyncNemeses {
       awaitProgress(context.cluster(), victim, previousBytes);
       Thread.sleep(context.random().nextInt(MAX_RECEIVING_MS));
       victim.kill();
-      var receivedBytes = PartialTransfer.bytes(victim);
+      var receivedBytes = InterruptedSnapshotTransfer.bytes(victim);
       if (receivedBytes > previousBytes) {
         interruptions++;
         previousBytes = receivedBytes;
@@ -87,7 +87,7 @@ final class FullSyncNemeses {
    * that its full sync can be interrupted.
    */
   private static void growState(Cluster cluster) {
-    try (var load = Load.start(cluster.client(), WRITERS, VALUE_BYTES)) {
+    try (var load = BackgroundWriters.start(cluster.client(), WRITERS, VALUE_BYTES)) {
       Await.until(
           "the state is large enough and the leader has purged its log",
           TIMEOUT,

@@ -3,8 +3,8 @@ package io.quorate.chaos.nemesis;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.WallClock;
+import io.quorate.chaos.fault.VirtualNetwork;
+import io.quorate.chaos.fault.WallClockSkew;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 public record NemesisContext(
     Cluster cluster,
     SplittableRandom random,
-    Optional<Network> network,
+    Optional<VirtualNetwork> network,
     Map<ClusterNode, LoopDisk> disks,
-    Optional<WallClock> clock,
+    Optional<WallClockSkew> clock,
     Consumer<String> journal,
     Set<ClusterNode> reserved) {
 

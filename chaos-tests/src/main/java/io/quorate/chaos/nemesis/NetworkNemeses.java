@@ -1,7 +1,7 @@
 package io.quorate.chaos.nemesis;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Network;
+import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +40,7 @@ final class NetworkNemeses {
     return Nemesis.of(name, FaultMechanism.NETWORK, impact, injector);
   }
 
-  private static Network network(NemesisContext context) {
+  private static VirtualNetwork network(NemesisContext context) {
     return context.network().orElseThrow();
   }
 

@@ -3,7 +3,7 @@ package io.quorate.chaos.nemesis;
 import static io.quorate.chaos.nemesis.FaultMechanism.PROCESS;
 
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.Damage;
+import io.quorate.chaos.fault.FileCorruption;
 import io.quorate.chaos.fault.ResourceLimit;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class ProcessNemeses {
             "torn-log-tail",
             PROCESS,
             FaultImpact.ONE,
-            context -> killAndModifyLog(context, Damage::tearTail)),
+            context -> killAndModifyLog(context, FileCorruption::tearTail)),
         Nemesis.of(
             "corrupted-log-tail",
             PROCESS,
@@ -159,7 +159,7 @@ final class ProcessNemeses {
   private static Healer corruptTail(NemesisContext context) throws Exception {
     var victim = context.reserveFollower();
     victim.kill();
-    Damage.flipWritten(victim.data().resolve("groups"), OPEN_SEGMENT);
+    FileCorruption.flipWritten(victim.data().resolve("groups"), OPEN_SEGMENT);
     return () -> start(context, victim);
   }
 

@@ -4,14 +4,14 @@
  * again, swaps data directories, moves nodes, starts a node with a duplicate name, and mistypes
  * settings.
  *
- * <p>After each {@link io.quorate.chaos.operator.Step}, the {@link
- * io.quorate.chaos.operator.Installation} checks that every acknowledged write exists in the
+ * <p>After each {@link io.quorate.chaos.operator.OperatorStep}, the {@link
+ * io.quorate.chaos.operator.OperatorEnvironment} checks that every acknowledged write exists in the
  * cluster that acknowledged it, that no client switched clusters without an error, that only groups
  * bootstrapped by the operator accept writes, and that every error message names the cause and a
  * remedy.
  *
- * <p>The seed of an {@link io.quorate.chaos.operator.OperatorSession} reproduces its choices, but
- * not its timing.
+ * <p>The seed of an {@link io.quorate.chaos.operator.SimulatedOperatorSession} reproduces its
+ * choices, but not its timing.
  */
 @NullMarked
 package io.quorate.chaos.operator;

@@ -4,8 +4,8 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.Network;
-import io.quorate.chaos.fault.WallClock;
+import io.quorate.chaos.fault.VirtualNetwork;
+import io.quorate.chaos.fault.WallClockSkew;
 import io.quorate.chaos.nemesis.FaultMechanism;
 import io.quorate.chaos.nemesis.NemesisContext;
 import java.io.IOException;
@@ -25,13 +25,13 @@ final class FaultResources implements AutoCloseable {
   private static final int DISK_MEGABYTES = 160;
   private static final Path CLOCK = Path.of("target", "chaos", "clock");
 
-  private final Optional<Network> network;
-  private final Optional<WallClock> clock;
+  private final Optional<VirtualNetwork> network;
+  private final Optional<WallClockSkew> clock;
   private final boolean useLoopDisks;
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
   private FaultResources(
-      Optional<Network> network, Optional<WallClock> clock, boolean useLoopDisks) {
+      Optional<VirtualNetwork> network, Optional<WallClockSkew> clock, boolean useLoopDisks) {
     this.network = network;
     this.clock = clock;
     this.useLoopDisks = useLoopDisks;
@@ -40,12 +40,12 @@ final class FaultResources implements AutoCloseable {
   static FaultResources of(List<FaultMechanism> mechanisms) throws IOException {
     var clock =
         mechanisms.contains(FaultMechanism.CLOCK)
-            ? Optional.of(WallClock.compile(CLOCK))
-            : Optional.<WallClock>empty();
+            ? Optional.of(WallClockSkew.compile(CLOCK))
+            : Optional.<WallClockSkew>empty();
     var network =
         mechanisms.contains(FaultMechanism.NETWORK)
-            ? Optional.of(Network.create())
-            : Optional.<Network>empty();
+            ? Optional.of(VirtualNetwork.create())
+            : Optional.<VirtualNetwork>empty();
     var useLoopDisks =
         mechanisms.stream().anyMatch(mechanism -> mechanism.family() == FaultMechanism.DISK);
     return new FaultResources(network, clock, useLoopDisks);
@@ -68,7 +68,7 @@ final class FaultResources implements AutoCloseable {
     }
   }
 
-  NemesisContext nemesisContext(Cluster cluster, SplittableRandom random, Journal journal) {
+  NemesisContext nemesisContext(Cluster cluster, SplittableRandom random, ScenarioLog journal) {
     return new NemesisContext(
         cluster,
         random,
@@ -86,11 +86,11 @@ final class FaultResources implements AutoCloseable {
   void heal() {
     disks.values().forEach(LoopDisk::speedUp);
     disks.values().forEach(LoopDisk::thaw);
-    network.ifPresent(Network::heal);
+    network.ifPresent(VirtualNetwork::heal);
   }
 
   @Override
   public void close() {
-    network.ifPresent(Network::close);
+    network.ifPresent(VirtualNetwork::close);
   }
 }

@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
  * An interval, starting at construction, in which every workload must complete a minimum number of
  * operations.
  *
- * <p>Only successful operations count; see {@link Workers#succeeded}.
+ * <p>Only successful operations count; see {@link WorkloadRunner#succeeded}.
  */
 final class ProgressWindow {
   private final Cluster cluster;
   private final int minOperations;
   private final long opened = System.nanoTime();
-  private final Map<Workers, Long> initialCounts = new LinkedHashMap<>();
+  private final Map<WorkloadRunner, Long> initialCounts = new LinkedHashMap<>();
 
   /**
    * Opens the window.
@@ -27,7 +27,7 @@ final class ProgressWindow {
    * @param minOperations the minimum number of successful operations per workload; see {@link
    *     Scenario}
    */
-  ProgressWindow(List<Workers> workerGroups, Cluster cluster, int minOperations) {
+  ProgressWindow(List<WorkloadRunner> workerGroups, Cluster cluster, int minOperations) {
     this.cluster = cluster;
     this.minOperations = minOperations;
     workerGroups.forEach(workers -> initialCounts.put(workers, workers.succeeded()));
@@ -63,7 +63,7 @@ final class ProgressWindow {
         .allMatch(workers -> progress(workers) >= workers.workload().minOperations(minOperations));
   }
 
-  private long progress(Workers workers) {
+  private long progress(WorkloadRunner workers) {
     return workers.succeeded() - initialCounts.getOrDefault(workers, 0L);
   }
 

@@ -98,7 +98,7 @@ public record Scenario(
   public List<WorkloadResult> check() throws Exception {
     DurableFiles.deleteTree(directory());
     Files.createDirectories(directory());
-    var journal = new Journal(name, directory().resolve("report.txt"));
+    var journal = new ScenarioLog(name, directory().resolve("report.txt"));
     journal.line(
         "seed %d, %d nodes, workloads %s, nemeses %s", seed, nodes, workloadNames(), phases);
     try (var resources = FaultResources.of(mechanisms())) {
@@ -118,7 +118,8 @@ public record Scenario(
     return phases.stream().flatMap(phase -> phase.nemeses().stream()).toList();
   }
 
-  private List<WorkloadResult> check(FaultResources resources, Journal journal) throws Exception {
+  private List<WorkloadResult> check(FaultResources resources, ScenarioLog journal)
+      throws Exception {
     var builder =
         Cluster.named(name)
             .nodes(nodes)
@@ -150,8 +151,8 @@ public record Scenario(
     }
   }
 
-  private static List<WorkloadResult> check(Map<Workers, List<Path>> histories, Journal journal)
-      throws IOException {
+  private static List<WorkloadResult> check(
+      Map<WorkloadRunner, List<Path>> histories, ScenarioLog journal) throws IOException {
     var results = new ArrayList<WorkloadResult>();
     for (var entry : histories.entrySet()) {
       var result = WorkloadResult.of(entry.getKey().workload(), entry.getValue());
@@ -162,15 +163,17 @@ public record Scenario(
   }
 
   /** Runs the workloads through all fault phases and returns the history files of each workload. */
-  private Map<Workers, List<Path>> perform(
-      Cluster cluster, FaultResources resources, Journal journal) throws Exception {
+  private Map<WorkloadRunner, List<Path>> perform(
+      Cluster cluster, FaultResources resources, ScenarioLog journal) throws Exception {
     var workerGroups =
         workloads.stream()
-            .map(workload -> new Workers(workload, cluster, directory().resolve("history"), seed))
+            .map(
+                workload ->
+                    new WorkloadRunner(workload, cluster, directory().resolve("history"), seed))
             .toList();
     var errors = new ExpectedErrors(cluster, phases);
     try {
-      workerGroups.forEach(Workers::start);
+      workerGroups.forEach(WorkloadRunner::start);
       journal.line("workloads started");
       new ProgressWindow(workerGroups, cluster, minOperations).await(Duration.ZERO);
       var context = resources.nemesisContext(cluster, new SplittableRandom(seed), journal);
@@ -179,20 +182,23 @@ public record Scenario(
         errors.requireOnlyExpectedIn(phase);
       }
     } finally {
-      workerGroups.forEach(Workers::stop);
+      workerGroups.forEach(WorkloadRunner::stop);
     }
     workerGroups.forEach(workers -> journal.line("%s: %s", workers.name(), workers.summary()));
-    workerGroups.forEach(Workers::finish);
+    workerGroups.forEach(WorkloadRunner::finish);
     cluster.check();
     errors.requireOnlyExpectedIn(FaultPhase.of());
     journal.line("all nodes have the same state: %s", cluster.describe());
-    var histories = new LinkedHashMap<Workers, List<Path>>();
+    var histories = new LinkedHashMap<WorkloadRunner, List<Path>>();
     workerGroups.forEach(workers -> histories.put(workers, workers.close()));
     return histories;
   }
 
   private void perform(
-      FaultPhase phase, NemesisContext context, List<Workers> workerGroups, Journal journal)
+      FaultPhase phase,
+      NemesisContext context,
+      List<WorkloadRunner> workerGroups,
+      ScenarioLog journal)
       throws Exception {
     var cluster = context.cluster();
     var healers = new ArrayDeque<Nemesis.Healer>();

@@ -10,16 +10,16 @@ import java.util.function.Supplier;
 public final class Workloads {
   private static final List<Supplier<Workload>> ALL =
       List.of(
-          Registers::new,
-          ListAppends::new,
-          Counter::plain,
-          Counter::exactlyOnce,
-          Outcomes::new,
-          Bank::new,
-          Sessions::new,
-          Locks::new,
-          Scans::new,
-          Staleness::new);
+          RegisterWorkload::new,
+          ListAppendWorkload::new,
+          CounterWorkload::plain,
+          CounterWorkload::exactlyOnce,
+          WriteOutcomeWorkload::new,
+          BankWorkload::new,
+          SessionWorkload::new,
+          LockWorkload::new,
+          ScanWorkload::new,
+          BoundedStalenessWorkload::new);
 
   private Workloads() {}
 

@@ -7,7 +7,7 @@ import io.quorate.client.OperationOutcome;
 import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
-import io.quorate.history.Completion;
+import io.quorate.history.OperationCompletion;
 import io.quorate.history.RecordedOperation;
 import io.quorate.history.Version;
 import java.util.Optional;
@@ -67,7 +67,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
     switch (outcome) {
       case APPLIED -> result.ifPresentOrElse(done -> complete(write, done), write::info);
       case NOT_APPLIED ->
-          write.fail(actualVersion.map(WriteOutcome::rejectedCompletion).orElse(Completion.NONE));
+          write.fail(
+              actualVersion.map(WriteOutcome::rejectedCompletion).orElse(OperationCompletion.NONE));
       case UNKNOWN -> write.info();
     }
   }
@@ -82,13 +83,13 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
       }
       case OpResult.Put put ->
           write.ok(
-              new Completion(
+              new OperationCompletion(
                   new Version(put.createIndex(), put.version()), null, null, null, null));
-      default -> write.ok(Completion.NONE);
+      default -> write.ok(OperationCompletion.NONE);
     }
   }
 
-  private static Completion rejectedCompletion(long actualVersion) {
-    return Completion.rejected(new Version(0, actualVersion));
+  private static OperationCompletion rejectedCompletion(long actualVersion) {
+    return OperationCompletion.rejected(new Version(0, actualVersion));
   }
 }

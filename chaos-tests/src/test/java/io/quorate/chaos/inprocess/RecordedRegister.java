@@ -3,9 +3,9 @@ package io.quorate.chaos.inprocess;
 import io.quorate.chaos.Await;
 import io.quorate.checker.CheckResult;
 import io.quorate.checker.InitialState;
-import io.quorate.checker.LinearizableRegisters;
+import io.quorate.checker.LinearizabilityChecker;
 import io.quorate.checker.history.History;
-import io.quorate.history.Completion;
+import io.quorate.history.OperationCompletion;
 import io.quorate.history.OperationKind;
 import io.quorate.history.RecordedOperation;
 import io.quorate.history.Recorder;
@@ -62,7 +62,7 @@ final class RecordedRegister implements AutoCloseable {
     var write = writes.invoke(OperationKind.WRITE, KEY, value);
     var acknowledged = reply(server.write(value), timeout).isPresent();
     if (acknowledged) {
-      write.ok(Completion.NONE);
+      write.ok(OperationCompletion.NONE);
     } else {
       write.info();
     }
@@ -102,7 +102,7 @@ final class RecordedRegister implements AutoCloseable {
   private static void recordResult(RecordedOperation read, String value) {
     // The state machine's initial value is the empty string, which the history represents as an
     // absent key.
-    read.ok(value.isEmpty() ? null : value, Completion.NONE);
+    read.ok(value.isEmpty() ? null : value, OperationCompletion.NONE);
   }
 
   private static Optional<RaftClientReply> reply(
@@ -130,7 +130,7 @@ final class RecordedRegister implements AutoCloseable {
 
   private CheckResult check(String reads) throws IOException {
     var history = History.read(file("writes"), file(reads));
-    return new LinearizableRegisters(InitialState.ABSENT).check(history);
+    return new LinearizabilityChecker(InitialState.ABSENT).check(history);
   }
 
   /**

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.Await;
-import io.quorate.chaos.Report;
-import io.quorate.chaos.Scale;
+import io.quorate.chaos.TestLog;
+import io.quorate.chaos.TestScale;
 import io.quorate.checker.Violation;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * through Quorate's read index.
  */
 class StaleReadIT {
-  private static final int TRIALS = Scale.of(2, 25);
+  private static final int TRIALS = TestScale.of(2, 25);
 
   /**
    * The number of reads to perform through each read path (Ratis' and Quorate's) after the new
@@ -46,7 +46,7 @@ class StaleReadIT {
     }
     var ratis = register.checkRatisReads();
     var ours = register.checkReadIndexReads();
-    Report.line(
+    TestLog.line(
         "%d trials: violations in Ratis' linearizable reads: %s; in read index reads: %s",
         TRIALS,
         ratis.violations().stream().map(Violation::explanation).toList(),

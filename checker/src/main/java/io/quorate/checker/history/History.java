@@ -1,6 +1,6 @@
 package io.quorate.checker.history;
 
-import io.quorate.history.BytesText;
+import io.quorate.history.BytesEncoder;
 import io.quorate.history.OperationKind;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -103,8 +103,8 @@ public final class History {
     }
     for (var group : groups.entrySet()) {
       var key = group.getKey();
-      if (BytesText.compare(start, key) <= 0
-          && (end.isEmpty() || BytesText.compare(key, end) < 0)) {
+      if (BytesEncoder.compare(start, key) <= 0
+          && (end.isEmpty() || BytesEncoder.compare(key, end) < 0)) {
         group.getValue().add(of(range, key));
       }
     }

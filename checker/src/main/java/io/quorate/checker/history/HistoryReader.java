@@ -21,8 +21,8 @@ public final class HistoryReader {
 
   private final String source;
   private final Consumer<Operation> operations;
-  private final Map<Long, Event> pending = new HashMap<>();
-  private final Map<Long, Event> latest = new HashMap<>();
+  private final Map<Long, HistoryEvent> pending = new HashMap<>();
+  private final Map<Long, HistoryEvent> latest = new HashMap<>();
   private final Map<Object, Object> interned = new HashMap<>();
 
   private HistoryReader(String source, Consumer<Operation> operations) {
@@ -48,17 +48,17 @@ public final class HistoryReader {
    */
   public static void read(InputStream in, String source, Consumer<Operation> operations)
       throws IOException {
-    new HistoryReader(source, operations).run(new Lines(in, source));
+    new HistoryReader(source, operations).run(new Utf8LineReader(in, source));
   }
 
-  private void run(Lines lines) throws IOException {
+  private void run(Utf8LineReader lines) throws IOException {
     for (var text = lines.next(); text != null; text = lines.next()) {
       if (text.isBlank()) {
         continue;
       }
       try {
-        accept(Event.parse(text, lines.number()));
-      } catch (Event.MalformedLineException e) {
+        accept(HistoryEvent.parse(text, lines.number()));
+      } catch (HistoryEvent.MalformedLineException e) {
         var hint =
             lines.isTerminated()
                 ? ""
@@ -67,21 +67,21 @@ public final class HistoryReader {
       }
     }
     pending.values().stream()
-        .sorted(Comparator.comparingLong(Event::line))
+        .sorted(Comparator.comparingLong(HistoryEvent::line))
         .forEach(invoked -> operations.accept(operation(invoked, null)));
   }
 
-  private void accept(Event event) throws Event.MalformedLineException {
+  private void accept(HistoryEvent event) throws HistoryEvent.MalformedLineException {
     var before = latest.put(event.process(), event);
     if (before != null && event.time() < before.time()) {
-      throw new Event.MalformedLineException(
+      throw new HistoryEvent.MalformedLineException(
           "time goes backwards for process %d: %d after %d on line %d"
               .formatted(event.process(), event.time(), before.time(), before.line()));
     }
     if (event.type().equals("invoke")) {
       var unfinished = pending.putIfAbsent(event.process(), event);
       if (unfinished != null) {
-        throw new Event.MalformedLineException(
+        throw new HistoryEvent.MalformedLineException(
             "process %d invokes a %s while its %s on line %d is pending; a process can have only one pending operation"
                 .formatted(event.process(), event.f(), unfinished.f(), unfinished.line()));
       }
@@ -89,13 +89,13 @@ public final class HistoryReader {
     }
     var invoked = pending.remove(event.process());
     if (invoked == null) {
-      throw new Event.MalformedLineException(
+      throw new HistoryEvent.MalformedLineException(
           "%s without an invoke: process %d has no pending operation"
               .formatted(event.type(), event.process()));
     }
     if (!invoked.f().equals(event.f())
         || (event.key() != null && !event.key().equals(invoked.key()))) {
-      throw new Event.MalformedLineException(
+      throw new HistoryEvent.MalformedLineException(
           "process %d completes %s %s, but invoked %s %s on line %d"
               .formatted(
                   event.process(),
@@ -108,7 +108,7 @@ public final class HistoryReader {
     operations.accept(operation(invoked, event));
   }
 
-  private Operation operation(Event invoked, @Nullable Event completed) {
+  private Operation operation(HistoryEvent invoked, @Nullable HistoryEvent completed) {
     var outcome =
         completed == null || completed.type().equals("info")
             ? Outcome.INFO
@@ -147,11 +147,11 @@ public final class HistoryReader {
    * Merges the details of an invocation and its completion. The completion's fields take
    * precedence.
    */
-  private static Details merged(Details invocation, Details completion) {
-    if (invocation.equals(Details.NONE) || invocation.equals(completion)) {
+  private static OperationDetails merged(OperationDetails invocation, OperationDetails completion) {
+    if (invocation.equals(OperationDetails.NONE) || invocation.equals(completion)) {
       return completion;
     }
-    return new Details(
+    return new OperationDetails(
         or(completion.version(), invocation.version()),
         or(completion.expected(), invocation.expected()),
         or(completion.node(), invocation.node()),

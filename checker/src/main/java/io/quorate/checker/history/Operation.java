@@ -34,7 +34,7 @@ public record Operation(
     long returnedAt,
     long invokeLine,
     long returnLine,
-    Details details) {
+    OperationDetails details) {
   public boolean ok() {
     return outcome == Outcome.OK;
   }

@@ -37,7 +37,7 @@ class HistoryReaderTest {
     assertEquals(List.of(5L, 7L), List.of(operation.invokedAt(), operation.returnedAt()));
     assertEquals(List.of(1L, 2L), List.of(operation.invokeLine(), operation.returnLine()));
     assertEquals("x", operation.argument());
-    assertEquals(Details.NONE, operation.details());
+    assertEquals(OperationDetails.NONE, operation.details());
   }
 
   @Test

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.checker.InitialState;
-import io.quorate.checker.LinearizableRegisters;
-import io.quorate.history.Completion;
+import io.quorate.checker.LinearizabilityChecker;
+import io.quorate.history.OperationCompletion;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
@@ -35,15 +35,15 @@ class RecordedHistoryTest {
     try (var recorder = Recorder.open(file(), "s", RecorderOptions.DEFAULTS)) {
       recorder
           .invoke(OperationKind.WRITE, "a\"é", "1")
-          .ok(new Completion(new Version(7, 1), "n1", "3-4", null, null));
+          .ok(new OperationCompletion(new Version(7, 1), "n1", "3-4", null, null));
       recorder.invoke(OperationKind.WRITE, "b", "2").fail();
-      recorder.invoke(OperationKind.WRITE, "c", "3").info(Completion.NONE.withAttempts(4));
+      recorder.invoke(OperationKind.WRITE, "c", "3").info(OperationCompletion.NONE.withAttempts(4));
       recorder
           .invoke(OperationKind.READ, "a\"é", null)
-          .ok("1", new Completion(null, "n2", null, "session", 12L));
+          .ok("1", new OperationCompletion(null, "n2", null, "session", 12L));
       recorder
           .invoke(OperationKind.WRITE, "d", "4", new Version(7, 1))
-          .fail(Completion.rejected(new Version(0, 2)));
+          .fail(OperationCompletion.rejected(new Version(0, 2)));
     }
     var operations = History.read(file()).operations();
     assertEquals(5, operations.size());
@@ -64,11 +64,15 @@ class RecordedHistoryTest {
   @Test
   void readsLockAndScanDetails() throws IOException {
     try (var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS)) {
-      recorder.invoke(OperationKind.ACQUIRE, "lock", null).ok(7L, Completion.granted(7, 99));
-      recorder.invoke(OperationKind.WRITE, "data", "1").ok(Completion.fenced(7, new Version(3, 1)));
+      recorder
+          .invoke(OperationKind.ACQUIRE, "lock", null)
+          .ok(7L, OperationCompletion.granted(7, 99));
+      recorder
+          .invoke(OperationKind.WRITE, "data", "1")
+          .ok(OperationCompletion.fenced(7, new Version(3, 1)));
       recorder
           .invoke(OperationKind.SCAN, null, null)
-          .ok(List.of("a", "b"), Completion.page("first", 12, "n1"));
+          .ok(List.of("a", "b"), OperationCompletion.page("first", 12, "n1"));
     }
     var operations = History.read(file()).operations();
     assertEquals(7L, operations.get(0).details().fence());
@@ -95,9 +99,9 @@ class RecordedHistoryTest {
                 var value = name + "-" + i;
                 var write = recorder.invoke(OperationKind.WRITE, key, value);
                 map.put(key, value);
-                write.ok(Completion.NONE);
+                write.ok(OperationCompletion.NONE);
                 var read = recorder.invoke(OperationKind.READ, key, null);
-                read.ok(map.get(key), Completion.NONE);
+                read.ok(map.get(key), OperationCompletion.NONE);
               }
             });
       }
@@ -106,7 +110,7 @@ class RecordedHistoryTest {
     }
     var history = History.read(file());
     assertEquals(16_000, history.operations().size());
-    var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
+    var report = new LinearizabilityChecker(InitialState.ABSENT).check(history);
     assertTrue(report.isValid(), report::toString);
   }
 
@@ -115,7 +119,7 @@ class RecordedHistoryTest {
     RecorderStatistics statistics;
     try (var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS.withCapacity(1))) {
       for (var i = 0; i < 100_000 && recorder.statistics().dropped() == 0; i++) {
-        recorder.invoke(OperationKind.WRITE, "a", "v" + i).ok(Completion.NONE);
+        recorder.invoke(OperationKind.WRITE, "a", "v" + i).ok(OperationCompletion.NONE);
       }
       statistics = recorder.statistics();
     }
@@ -123,7 +127,7 @@ class RecordedHistoryTest {
     var history = History.read(file());
     assertTrue(history.droppedKeys().contains("a"));
     assertFalse(history.byKey().containsKey("a"));
-    var report = new LinearizableRegisters(InitialState.ABSENT).check(history);
+    var report = new LinearizabilityChecker(InitialState.ABSENT).check(history);
     assertFalse(report.isValid());
     assertTrue(report.unknowns().get(0).contains("key a"), report::toString);
   }
@@ -134,7 +138,7 @@ class RecordedHistoryTest {
     var open = recorder.invoke(OperationKind.WRITE, "a", "1");
     recorder.close();
     recorder.close();
-    open.ok(Completion.NONE);
+    open.ok(OperationCompletion.NONE);
     assertFalse(recorder.invoke(OperationKind.WRITE, "a", "2").isRecorded());
     assertEquals(Outcome.INFO, History.read(file()).operations().get(0).outcome());
   }

@@ -4,7 +4,7 @@ import io.quorate.cli.output.Plural;
 import io.quorate.harness.load.LoadPlan;
 import io.quorate.harness.load.LoadRun;
 import io.quorate.harness.load.OperationKind;
-import io.quorate.harness.load.Schedule;
+import io.quorate.harness.load.SendSchedule;
 import io.quorate.json.Json;
 import java.util.List;
 
@@ -17,7 +17,7 @@ import java.util.List;
 record BenchConfig(
     Workload workload,
     LoadPlan plan,
-    Schedule schedule,
+    SendSchedule schedule,
     int connections,
     LoadRun.Times times,
     boolean keep,
@@ -33,8 +33,8 @@ record BenchConfig(
   String title() {
     var load =
         switch (schedule) {
-          case Schedule.Closed closed -> Plural.of(closed.callers(), "caller");
-          case Schedule.Open open -> "%,.1f operations per second".formatted(open.rate());
+          case SendSchedule.Closed closed -> Plural.of(closed.callers(), "caller");
+          case SendSchedule.Open open -> "%,.1f operations per second".formatted(open.rate());
         };
     return "%s: %s over %,d %s, %,d keys, values of %,d bytes, %,d s after %,d s of warm-up"
         .formatted(
@@ -57,9 +57,10 @@ record BenchConfig(
     var fields =
         Json.fields()
             .add("workload", workload.name())
-            .add("loop", schedule instanceof Schedule.Open ? "open" : "closed")
-            .add("clients", schedule instanceof Schedule.Closed closed ? closed.callers() : null)
-            .add("rate", schedule instanceof Schedule.Open open ? open.rate() : null)
+            .add("loop", schedule instanceof SendSchedule.Open ? "open" : "closed")
+            .add(
+                "clients", schedule instanceof SendSchedule.Closed closed ? closed.callers() : null)
+            .add("rate", schedule instanceof SendSchedule.Open open ? open.rate() : null)
             .add("max_outstanding", schedule.maxOutstanding())
             .add("connections", connections)
             .add("seconds", times.seconds())

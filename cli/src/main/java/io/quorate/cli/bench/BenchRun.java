@@ -5,14 +5,14 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateException;
+import io.quorate.harness.load.KeyPreloader;
+import io.quorate.harness.load.KeyPreloader.Loaded;
+import io.quorate.harness.load.LoadReport;
 import io.quorate.harness.load.LoadRun;
-import io.quorate.harness.load.Loader;
-import io.quorate.harness.load.Loader.Loaded;
+import io.quorate.harness.load.PerSecondSample;
 import io.quorate.harness.load.QuorateTarget;
-import io.quorate.harness.load.Report;
 import io.quorate.harness.load.ReportJson;
 import io.quorate.harness.load.ReportText;
-import io.quorate.harness.load.SecondSample;
 import io.quorate.json.Json;
 import java.util.List;
 import java.util.Optional;
@@ -36,8 +36,8 @@ final class BenchRun {
   /** Runs the benchmark, prints the results and returns the exit code. */
   int run() throws InterruptedException {
     try (var shutdown = new ShutdownHandler();
-        var clients = Clients.open(config);
-        var keys = new StoredKeys(clients.first().kv(), config, shutdown, output::note)) {
+        var clients = BenchClients.open(config);
+        var keys = new BenchKeys(clients.first().kv(), config, shutdown, output::note)) {
       var targets = clients.targets(config.workload());
       var loaded =
           config.reads() && !keys.areComplete()
@@ -54,7 +54,7 @@ final class BenchRun {
   private Loaded load(List<QuorateTarget> targets, ShutdownHandler shutdown) {
     output.note("loading %,d keys".formatted(config.plan().keys().count()));
     try {
-      var loaded = Loader.load(config.plan(), targets, shutdown::isRequested);
+      var loaded = KeyPreloader.load(config.plan(), targets, shutdown::isRequested);
       output.note(text(loaded));
       return loaded;
     } catch (CompletionException e) {
@@ -69,11 +69,11 @@ final class BenchRun {
         .formatted(loaded.keys(), loaded.seconds(), loaded.keysPerSecond());
   }
 
-  private void progress(SecondSample second) {
+  private void progress(PerSecondSample second) {
     if (terminal.interactive()) output.note(ReportText.progress(second));
   }
 
-  private void print(Report report, Optional<Loaded> loaded) {
+  private void print(LoadReport report, Optional<Loaded> loaded) {
     if (!output.json()) {
       output.text(ReportText.of(report));
       return;
@@ -91,7 +91,7 @@ final class BenchRun {
         .add("keys_per_second", Math.round(loaded.keysPerSecond()));
   }
 
-  private static int exitCode(Report report) {
+  private static int exitCode(LoadReport report) {
     return switch (report.result()) {
       case DONE -> ExitCode.OK;
       case INTERRUPTED -> ExitCode.FAILED;

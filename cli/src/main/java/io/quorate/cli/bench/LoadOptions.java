@@ -1,10 +1,10 @@
 package io.quorate.cli.bench;
 
 import io.quorate.command.Limits;
-import io.quorate.harness.load.Keys;
+import io.quorate.harness.load.KeySpace;
 import io.quorate.harness.load.LoadPlan;
 import io.quorate.harness.load.LoadRun;
-import io.quorate.harness.load.Schedule;
+import io.quorate.harness.load.SendSchedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -98,7 +98,7 @@ final class LoadOptions {
     requireInRange("--seconds", seconds, 1, MAX_SECONDS);
     requireInRange("--warm-up", warmUp, 0, MAX_SECONDS);
     requireInRange("--value-size", valueSize, 0, Limits.VALUE_BYTES);
-    requireInRange("--keys", keys, 1, Keys.MAX_COUNT);
+    requireInRange("--keys", keys, 1, KeySpace.MAX_COUNT);
     var schedule = schedule();
     requireInRange(
         "--connections", connections, 1, Math.min(MAX_CONNECTIONS, schedule.maxOutstanding()));
@@ -107,7 +107,7 @@ final class LoadOptions {
         new BenchConfig(
             workload,
             new LoadPlan(
-                new Keys(BenchConfig.PREFIX, keys), valueSize, workload.readShare(), seed()),
+                new KeySpace(BenchConfig.PREFIX, keys), valueSize, workload.readShare(), seed()),
             schedule,
             connections,
             new LoadRun.Times(warmUp, seconds, timeout),
@@ -117,7 +117,7 @@ final class LoadOptions {
     return config;
   }
 
-  private Schedule schedule() {
+  private SendSchedule schedule() {
     var requestedRate = rate;
     if (requestedRate == null) {
       if (maxOutstanding != null) {
@@ -125,7 +125,7 @@ final class LoadOptions {
       }
       var callers = clients == null ? DEFAULT_CLIENTS : clients;
       requireInRange("--clients", callers, 1, MAX_OUTSTANDING);
-      return new Schedule.Closed(callers);
+      return new SendSchedule.Closed(callers);
     }
     if (clients != null) {
       throw new IllegalArgumentException(
@@ -138,7 +138,7 @@ final class LoadOptions {
     }
     var max = maxOutstanding == null ? DEFAULT_OUTSTANDING : maxOutstanding;
     requireInRange("--max-outstanding", max, 1, MAX_OUTSTANDING);
-    return new Schedule.Open(requestedRate, max);
+    return new SendSchedule.Open(requestedRate, max);
   }
 
   private long seed() {

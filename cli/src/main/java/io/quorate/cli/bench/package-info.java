@@ -4,7 +4,7 @@
  * <p>The store-independent load generator is in {@link io.quorate.harness.load}. This package adds
  * the commands, the Quorate clients, key management and shutdown handling.
  *
- * <p>{@code BenchRun} checks whether the keys exist ({@code StoredKeys}) and loads them if the
+ * <p>{@code BenchRun} checks whether the keys exist ({@code BenchKeys}) and loads them if the
  * workload reads and they are missing. It then warms up, measures and prints the results. Finally
  * it deletes the keys, unless they existed before or {@code --keep} was given.
  *

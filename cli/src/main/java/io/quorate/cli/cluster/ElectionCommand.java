@@ -7,7 +7,7 @@ import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -60,9 +60,9 @@ public final class ElectionCommand extends CommandGroup {
         for (var election : elections) {
           table.row(
               formatLocalTime(election.time()),
-              Terms.formatCell(election.term()),
+              TermFormat.formatCell(election.term()),
               election.from().orElse("none"),
-              Names.orNone(election.to()),
+              NodeNames.orNone(election.to()),
               election.trigger(),
               election.cause(),
               formatMillis(election.timing().unavailable()));
@@ -77,7 +77,7 @@ public final class ElectionCommand extends CommandGroup {
           .add("time", election.time().toString())
           .add("term", election.term())
           .add("from", election.from())
-          .add("to", Names.orNull(election.to()))
+          .add("to", NodeNames.orNull(election.to()))
           .add("trigger", election.trigger())
           .add("cause", election.cause())
           .add("detected_ms", election.timing().detected().map(Duration::toMillis).orElse(-1L))
@@ -99,8 +99,8 @@ public final class ElectionCommand extends CommandGroup {
       """
           .formatted(
               formatLocalTime(election.time()),
-              Terms.format(election.term()),
-              Names.orNone(election.to()),
+              TermFormat.format(election.term()),
+              NodeNames.orNone(election.to()),
               election.from().orElse("none"),
               election.trigger(),
               election.cause(),

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
       "  quorate failover --dry-run",
       "  quorate failover n2 --accept-loss"
     })
-public final class FailoverCommand extends LeaderReplacement {
+public final class FailoverCommand extends LeaderChangeCommand {
   @Option(
       names = "--accept-loss",
       description = "Proceeds even if acknowledged writes will or may be lost.")

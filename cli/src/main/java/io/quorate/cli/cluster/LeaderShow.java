@@ -5,7 +5,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 
@@ -36,7 +36,7 @@ final class LeaderShow extends ClientCommand {
                       last.flatMap(election -> election.timing().elected())
                           .map(Duration::toMillis)));
     } else {
-      output().line(status.leader().orElse("none") + ", " + Terms.format(status.term()));
+      output().line(status.leader().orElse("none") + ", " + TermFormat.format(status.term()));
     }
     return status.leader().isEmpty() ? ExitCode.UNHEALTHY : ExitCode.OK;
   }

@@ -9,7 +9,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.json.Json;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
@@ -34,8 +34,8 @@ abstract class LeaderSubcommand extends ClientCommand {
       output()
           .document(
               Json.fields()
-                  .add("leader", Names.orNull(change.leader()))
-                  .add("previous", Names.orNull(change.previous()))
+                  .add("leader", NodeNames.orNull(change.leader()))
+                  .add("previous", NodeNames.orNull(change.previous()))
                   .add("term", change.term())
                   .add("took_ms", change.took().toMillis()));
     } else {
@@ -45,14 +45,14 @@ abstract class LeaderSubcommand extends ClientCommand {
   }
 
   static String describe(LeaderChange change) {
-    var term = Terms.format(change.term());
+    var term = TermFormat.format(change.term());
     if (change.leader().equals(change.previous()) && change.took().isZero()) {
       return "%s is already the leader in %s; no election was held"
           .formatted(change.leader(), term);
     }
     return "%s is the leader in %s (previous leader: %s; took %d ms)"
         .formatted(
-            change.leader(), term, Names.orNone(change.previous()), change.took().toMillis());
+            change.leader(), term, NodeNames.orNone(change.previous()), change.took().toMillis());
   }
 
   private static void awaitWritable(
@@ -65,7 +65,7 @@ abstract class LeaderSubcommand extends ClientCommand {
             "TIMEOUT",
             "%s was elected in %s, but the cluster is still not accepting writes after %s"
                 .formatted(
-                    change.leader(), Terms.format(change.term()), DurationFormat.of(timeout)));
+                    change.leader(), TermFormat.format(change.term()), DurationFormat.of(timeout)));
       }
       Thread.sleep(POLL_INTERVAL_MS);
     }

@@ -21,7 +21,7 @@ final class NodeList extends ClientCommand {
     var table = new Table("NODE", "ADDRESS", "ROLE", "VOTER", "REACHABLE");
     var json = new ArrayList<Json.Fields>();
     for (var node : status.nodes()) {
-      var role = Names.role(status, node);
+      var role = NodeNames.role(status, node);
       table.row(
           node.name(),
           node.address(),

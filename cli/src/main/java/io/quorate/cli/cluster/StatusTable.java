@@ -5,7 +5,7 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicationLag;
 import io.quorate.client.ReplicationMode;
 import io.quorate.harness.text.Table;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,7 +37,7 @@ final class StatusTable {
         .formatted(
             status.cluster(),
             mode(status),
-            Terms.format(status.term()),
+            TermFormat.format(status.term()),
             status.mode() == ClusterStatus.Mode.CONSENSUS ? "leader" : "primary",
             status.leader().orElse("none"),
             status.commitIndex(),
@@ -116,10 +116,10 @@ final class StatusTable {
           new ArrayList<Object>(
               List.of(
                   status.leader().isPresent() && !isLeader ? branch + node.name() : node.name(),
-                  reachable ? Names.role(status, node) : "-",
+                  reachable ? NodeNames.role(status, node) : "-",
                   reachable ? node.state() : NodeStatus.State.UNREACHABLE,
                   node.address(),
-                  reachable ? Terms.formatCell(node.raft().term()) : "-",
+                  reachable ? TermFormat.formatCell(node.raft().term()) : "-",
                   reachable ? node.raft().appliedIndex() : "-",
                   reachable && !isLeader ? lag(node.progress().lag()) : "-",
                   reachable ? size(node.storage().bytes()) : "-",

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
           + " --timeout defaults to 10s."
     },
     footer = {"", "Examples:", "  quorate switchover n2 --dry-run", "  quorate switchover n2"})
-public final class SwitchoverCommand extends LeaderReplacement {
+public final class SwitchoverCommand extends LeaderChangeCommand {
   @Override
   void checkWithoutLeader(ClusterStatus status) {
     throw CommandFailure.of(

@@ -143,7 +143,7 @@ final class DocImport extends ClientCommand {
     return ExitCode.OK;
   }
 
-  private CheckedSource open(DocumentCollection target) throws IOException {
+  private ValidatingDocumentSource open(DocumentCollection target) throws IOException {
     var kind = format == null ? DocumentSource.Format.of(file) : format;
     if (kind != DocumentSource.Format.PARQUET
         && (options.idColumn != null || options.vectorColumn != null)) {
@@ -164,7 +164,7 @@ final class DocImport extends ClientCommand {
         file.equals("-")
             ? DocumentSource.of("stdin", terminal().in(), kind)
             : DocumentSource.open(Path.of(file), kind, options, needsVectors);
-    return new CheckedSource(source, schema, options);
+    return new ValidatingDocumentSource(source, schema, options);
   }
 
   private void send(DocumentSource source, AsyncDocumentCollection target, ProgressLine progress)

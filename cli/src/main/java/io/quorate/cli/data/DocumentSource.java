@@ -78,7 +78,7 @@ interface DocumentSource extends Closeable {
   static DocumentSource open(Path file, Format format, ImportOptions options, boolean needsVectors)
       throws IOException {
     return format == Format.PARQUET
-        ? new ParquetRows(file, options, needsVectors)
+        ? new ParquetDocumentReader(file, options, needsVectors)
         : of(file.toString(), Files.newInputStream(file), format);
   }
 
@@ -88,7 +88,7 @@ interface DocumentSource extends Closeable {
       case JSONL -> new Lines(name, in);
       case FVECS -> new Fvecs(name, new DataInputStream(new BufferedInputStream(in)));
       case IDX -> Idx.open(name, new DataInputStream(new BufferedInputStream(in)));
-      case NPY -> new NpyVectors(name, new BufferedInputStream(in));
+      case NPY -> new NpyVectorReader(name, new BufferedInputStream(in));
       case PARQUET ->
           throw CommandFailure.of(
               ExitCode.USAGE,

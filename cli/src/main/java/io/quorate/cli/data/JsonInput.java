@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.json.Json;
-import io.quorate.text.Suggestions;
+import io.quorate.text.SpellingSuggestions;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -87,7 +87,7 @@ final class JsonInput implements AutoCloseable {
             .formatted(
                 label,
                 field,
-                Suggestions.closest(field, names)
+                SpellingSuggestions.closest(field, names)
                     .map(suggestion -> "; did you mean \"" + suggestion + "\"?")
                     .orElse("."),
                 String.join(", ", names)));

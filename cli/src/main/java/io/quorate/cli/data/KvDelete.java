@@ -60,13 +60,13 @@ final class KvDelete extends ClientCommand {
     if (all) {
       if (key != null || prefix) throw usage("--all cannot be combined with KEY or --prefix");
       if (!yes) Confirmation.require(terminal(), "This deletes every key in the cluster.");
-      DeletedRange.print(output(), kv.deleteAll());
+      DeleteRangeOutput.print(output(), kv.deleteAll());
       return ExitCode.OK;
     }
     if (key == null) throw usage("specify KEY or --all");
     var bytes = encoding.key(key);
     if (prefix) {
-      DeletedRange.print(output(), kv.deletePrefix(bytes));
+      DeleteRangeOutput.print(output(), kv.deletePrefix(bytes));
       return ExitCode.OK;
     }
     var result = kv.delete(bytes, options());

@@ -43,7 +43,7 @@ final class KvDeleteRange extends ClientCommand {
     if ((end == null) != toLast) throw usage("specify either END or --to-last");
     var kv = write.applyTo(client.kv());
     var first = encoding.key(start);
-    DeletedRange.print(
+    DeleteRangeOutput.print(
         output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, encoding.key(end)));
     return ExitCode.OK;
   }

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.EmptyArguments;
+import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Plural;
 import io.quorate.cli.output.ProgressLine;
@@ -40,7 +40,7 @@ final class KvExport extends ClientCommand {
       names = "--prefix",
       paramLabel = "P",
       description = "Exports only the keys with this prefix.")
-  @EmptyArguments.Allowed
+  @EmptyArgumentCheck.Allowed
   private String prefix = "";
 
   @Option(

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "  quorate kv import --jrt --prefix jdk/"
     })
 final class KvImport extends ClientCommand {
-  @Mixin private PairSource source = new PairSource();
+  @Mixin private KeyValueSourceOptions source = new KeyValueSourceOptions();
   @Mixin private WriteOptions write = new WriteOptions();
 
   @Option(
@@ -64,7 +64,8 @@ final class KvImport extends ClientCommand {
     var journal = new ImportJournal(resumeFile());
     if (restart) journal.delete();
     var importer =
-        new Importer(write.applyCommittedTo(client.kv()).async(), window, journal, progress());
+        new KeyValueImporter(
+            write.applyCommittedTo(client.kv()).async(), window, journal, progress());
     var summary = importer.run(pairs);
     if (output().json()) {
       output()

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.EmptyArguments;
+import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
 import io.quorate.client.PutOptions;
@@ -37,7 +37,7 @@ final class KvPut extends ClientCommand {
       arity = "0..1",
       paramLabel = "VALUE",
       description = "Value to store, or - to read it from stdin.")
-  @EmptyArguments.Allowed
+  @EmptyArgumentCheck.Allowed
   private @Nullable String value;
 
   @Option(

@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.EmptyArguments;
+import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
@@ -31,7 +31,7 @@ final class KvScan extends ClientCommand {
       arity = "0..1",
       paramLabel = "PREFIX",
       description = "Key prefix (default: all keys).")
-  @EmptyArguments.Allowed
+  @EmptyArgumentCheck.Allowed
   private String prefix = "";
 
   @Option(

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 final class KvVerify extends ClientCommand {
   private static final int MAX_MISMATCHES_SHOWN = 10;
 
-  @Mixin private PairSource source = new PairSource();
+  @Mixin private KeyValueSourceOptions source = new KeyValueSourceOptions();
 
   @Option(
       names = "--consistency",
@@ -66,19 +66,19 @@ final class KvVerify extends ClientCommand {
     if (window < 1 || window > 10_000)
       throw usage("--window must be between 1 and 10,000; found " + window);
     var pairs = source.pairs(terminal());
-    var nodes = new ArrayList<NodeReader>();
+    var nodes = new ArrayList<NodeKeyVerifier>();
     try {
       for (var node : client.admin().status().nodes()) nodes.add(reader(node));
       var startedAt = System.nanoTime();
       var keys = compare(pairs, nodes);
       report(keys, nodes, (System.nanoTime() - startedAt) / 1e9);
-      return nodes.stream().allMatch(NodeReader::allMatch) ? ExitCode.OK : ExitCode.FAILED;
+      return nodes.stream().allMatch(NodeKeyVerifier::allMatch) ? ExitCode.OK : ExitCode.FAILED;
     } finally {
-      nodes.forEach(NodeReader::close);
+      nodes.forEach(NodeKeyVerifier::close);
     }
   }
 
-  private NodeReader reader(NodeStatus node) {
+  private NodeKeyVerifier reader(NodeStatus node) {
     var client =
         QuorateClient.builder()
             .endpoints(node.address())
@@ -86,10 +86,10 @@ final class KvVerify extends ClientCommand {
             .timeout(root().timeout())
             .consistency(consistency.toClient())
             .build();
-    return new NodeReader(node.name(), client, window);
+    return new NodeKeyVerifier(node.name(), client, window);
   }
 
-  private long compare(Pairs pairs, List<NodeReader> nodes)
+  private long compare(KeyValueSource pairs, List<NodeKeyVerifier> nodes)
       throws IOException, InterruptedException {
     var keys = 0L;
     try (var cursor = pairs.open();
@@ -108,8 +108,8 @@ final class KvVerify extends ClientCommand {
     return keys;
   }
 
-  private void report(long keys, List<NodeReader> nodes, double seconds) {
-    var ok = nodes.stream().allMatch(NodeReader::allMatch);
+  private void report(long keys, List<NodeKeyVerifier> nodes, double seconds) {
+    var ok = nodes.stream().allMatch(NodeKeyVerifier::allMatch);
     if (output().json()) {
       output()
           .document(
@@ -117,7 +117,7 @@ final class KvVerify extends ClientCommand {
                   .add("ok", ok)
                   .add("keys", keys)
                   .add("seconds", seconds)
-                  .add("nodes", nodes.stream().map(NodeReader::toJson).toList()));
+                  .add("nodes", nodes.stream().map(NodeKeyVerifier::toJson).toList()));
       return;
     }
     var table = new Table("NODE", "MATCH", "MISSING", "DIFFERENT");

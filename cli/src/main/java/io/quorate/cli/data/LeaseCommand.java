@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
-import io.quorate.cli.Durations;
+import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.client.Lease;
@@ -38,7 +38,7 @@ public final class LeaseCommand extends CommandGroup {
   static final class Grant extends ClientCommand {
     @Parameters(
         paramLabel = "TTL",
-        converter = Durations.class,
+        converter = DurationConverter.class,
         description = "Time to live, 1s to 31d.")
     private Duration ttl = Duration.ZERO;
 

@@ -16,7 +16,7 @@ enum LineFormat {
   /** {@code KEY<tab>VALUE}, with special characters escaped by {@link TsvText}. */
   TSV {
     @Override
-    Pairs.Pair read(String file, long number, String line) {
+    KeyValueSource.Pair read(String file, long number, String line) {
       return cells(file, number, line, TsvText::unescape);
     }
 
@@ -29,7 +29,7 @@ enum LineFormat {
   /** {@code KEY<tab>VALUE}, with the key and the value encoded as base64. */
   TSV_BASE64 {
     @Override
-    Pairs.Pair read(String file, long number, String line) {
+    KeyValueSource.Pair read(String file, long number, String line) {
       return cells(file, number, line, ByteEncoding.BASE64::decode);
     }
 
@@ -45,10 +45,10 @@ enum LineFormat {
    */
   JSONL {
     @Override
-    Pairs.Pair read(String file, long number, String line) throws IOException {
+    KeyValueSource.Pair read(String file, long number, String line) throws IOException {
       try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
-        var key = new SingleValue<Bytes>();
-        var value = new SingleValue<Bytes>();
+        var key = new SetOnceField<Bytes>();
+        var value = new SetOnceField<Bytes>();
         var start = input.currentPosition();
         input.object(
             "a line",
@@ -59,7 +59,7 @@ enum LineFormat {
                 new Field(
                     "value_base64", () -> value.set(ByteEncoding.BASE64.decode(input.string())))));
         input.expectEnd();
-        return new Pairs.Pair(
+        return new KeyValueSource.Pair(
             number,
             key.get().orElseThrow(() -> input.error(start, "a line needs a \"key\"")),
             value.get().orElseThrow(() -> input.error(start, "a line needs a \"value\"")));
@@ -82,12 +82,12 @@ enum LineFormat {
    *
    * @throws CommandFailure if the line is malformed; the message includes the file and line number
    */
-  abstract Pairs.Pair read(String file, long number, String line) throws IOException;
+  abstract KeyValueSource.Pair read(String file, long number, String line) throws IOException;
 
   /** Formats a pair as one line, without a line terminator. */
   abstract String write(Bytes key, Bytes value);
 
-  private static Pairs.Pair cells(
+  private static KeyValueSource.Pair cells(
       String file, long number, String line, Function<String, Bytes> cell) {
     var tab = line.indexOf('\t');
     if (tab < 0) throw malformed(file, number, "expected KEY, tab, VALUE; found no tab");
@@ -96,7 +96,7 @@ enum LineFormat {
           file, number, "expected exactly one tab; escape tabs in keys and values as \\t");
     }
     try {
-      return new Pairs.Pair(
+      return new KeyValueSource.Pair(
           number, cell.apply(line.substring(0, tab)), cell.apply(line.substring(tab + 1)));
     } catch (IllegalArgumentException e) {
       throw malformed(file, number, String.valueOf(e.getMessage()));

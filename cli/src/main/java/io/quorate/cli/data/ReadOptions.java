@@ -21,7 +21,7 @@ final class ReadOptions {
 
   @Option(
       names = "--preference",
-      converter = Converters.Preference.class,
+      converter = OptionConverters.Preference.class,
       paramLabel = "PREFERENCE",
       description =
           "Read preference: primary, primary-preferred (default), secondary, secondary-preferred or"
@@ -30,7 +30,7 @@ final class ReadOptions {
 
   @Option(
       names = "--token",
-      converter = Converters.TokenText.class,
+      converter = OptionConverters.TokenText.class,
       paramLabel = "TOKEN",
       description =
           "Reads data at least as recent as this token, which an earlier command printed.")

@@ -58,10 +58,10 @@ final class TransactionFile {
   }
 
   private Compare compare() throws IOException {
-    var key = new SingleValue<Bytes>();
-    var collection = new SingleValue<String>();
-    var operand = new SingleValue<Operand>();
-    var relation = new SingleValue<Relation>();
+    var key = new SetOnceField<Bytes>();
+    var collection = new SetOnceField<String>();
+    var operand = new SetOnceField<Operand>();
+    var relation = new SetOnceField<Relation>();
     var position = input.currentPosition();
     input.object(
         "a comparison",
@@ -102,7 +102,7 @@ final class TransactionFile {
   }
 
   private Op operation() throws IOException {
-    var operation = new SingleValue<Op>();
+    var operation = new SetOnceField<Op>();
     var position = input.currentPosition();
     input.object(
         "an operation",
@@ -121,7 +121,7 @@ final class TransactionFile {
   }
 
   private Op putDocuments() throws IOException {
-    var collection = new SingleValue<String>();
+    var collection = new SetOnceField<String>();
     var documents = new ArrayList<Document>();
     var position = input.currentPosition();
     input.object(
@@ -139,7 +139,7 @@ final class TransactionFile {
   }
 
   private Op deleteDocuments() throws IOException {
-    var collection = new SingleValue<String>();
+    var collection = new SetOnceField<String>();
     var ids = new ArrayList<String>();
     var position = input.currentPosition();
     input.object(
@@ -152,10 +152,10 @@ final class TransactionFile {
   }
 
   private Op put() throws IOException {
-    var key = new SingleValue<Bytes>();
-    var value = new SingleValue<Bytes>();
-    var lease = new SingleValue<Long>();
-    var previous = new SingleValue<Boolean>();
+    var key = new SetOnceField<Bytes>();
+    var value = new SetOnceField<Bytes>();
+    var lease = new SetOnceField<Long>();
+    var previous = new SetOnceField<Boolean>();
     var position = input.currentPosition();
     input.object(
         "a put",
@@ -172,8 +172,8 @@ final class TransactionFile {
   }
 
   private Op delete() throws IOException {
-    var key = new SingleValue<Bytes>();
-    var previous = new SingleValue<Boolean>();
+    var key = new SetOnceField<Bytes>();
+    var previous = new SetOnceField<Boolean>();
     var position = input.currentPosition();
     input.object(
         "a delete",
@@ -185,16 +185,16 @@ final class TransactionFile {
   }
 
   private Op get() throws IOException {
-    var key = new SingleValue<Bytes>();
+    var key = new SetOnceField<Bytes>();
     var position = input.currentPosition();
     input.object("a get", bytes("key", key));
     return new Op.Get(require(position, key, "a get needs a \"key\""));
   }
 
   private Op deleteRange() throws IOException {
-    var start = new SingleValue<Bytes>();
-    var end = new SingleValue<Bytes>();
-    var limit = new SingleValue<Long>();
+    var start = new SetOnceField<Bytes>();
+    var end = new SetOnceField<Bytes>();
+    var limit = new SetOnceField<Long>();
     var position = input.currentPosition();
     input.object(
         "a delete_range",
@@ -215,17 +215,17 @@ final class TransactionFile {
         Math.toIntExact(Math.min(limit.get().orElse(0L), Integer.MAX_VALUE)));
   }
 
-  private void prefix(Bytes prefix, SingleValue<Bytes> start, SingleValue<Bytes> end)
+  private void prefix(Bytes prefix, SetOnceField<Bytes> start, SetOnceField<Bytes> end)
       throws IOException {
     set(start, () -> prefix);
     if (!prefix.prefixEnd().isEmpty()) set(end, prefix::prefixEnd);
   }
 
-  private static boolean isEmpty(SingleValue<Bytes> bound) {
+  private static boolean isEmpty(SetOnceField<Bytes> bound) {
     return bound.get().filter(Bytes::isEmpty).isPresent();
   }
 
-  private List<Field> bytes(String name, SingleValue<Bytes> target) {
+  private List<Field> bytes(String name, SetOnceField<Bytes> target) {
     return List.of(
         new Field(name, () -> set(target, () -> Bytes.utf8(input.string()))),
         new Field(name + "_base64", () -> set(target, this::base64)));
@@ -243,7 +243,7 @@ final class TransactionFile {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private <T> void set(SingleValue<T> target, ValueReader<T> value) throws IOException {
+  private <T> void set(SetOnceField<T> target, ValueReader<T> value) throws IOException {
     if (target.get().isPresent())
       throw input.error("this field conflicts with an earlier one; specify only one of them");
     target.set(value.read());
@@ -254,7 +254,7 @@ final class TransactionFile {
     T read() throws IOException;
   }
 
-  private <T> T require(JsonInput.Position position, SingleValue<T> value, String message) {
+  private <T> T require(JsonInput.Position position, SetOnceField<T> value, String message) {
     return value.get().orElseThrow(() -> input.error(position, message));
   }
 }

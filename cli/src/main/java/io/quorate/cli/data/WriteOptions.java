@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 final class WriteOptions {
   @Option(
       names = "--concern",
-      converter = Converters.Concern.class,
+      converter = OptionConverters.Concern.class,
       paramLabel = "CONCERN",
       description = {
         "Write concern: local (or primary), majority, committed, all, or a number of members.",

@@ -1,7 +1,7 @@
 package io.quorate.cli.drill;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.Durations;
+import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.local.DataDirectoryOption;
@@ -11,7 +11,7 @@ import io.quorate.harness.drill.ReportFile;
 import io.quorate.harness.drill.ReportJson;
 import io.quorate.harness.drill.ReportText;
 import io.quorate.harness.local.LocalCluster;
-import io.quorate.text.Suggestions;
+import io.quorate.text.SpellingSuggestions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ final class DrillRunCommand extends Subcommand {
 
   @Option(
       names = "--max-gap",
-      converter = Durations.class,
+      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
           "Fails the drill if no write is acknowledged for longer than this (default: 5s, the"
@@ -102,7 +102,9 @@ final class DrillRunCommand extends Subcommand {
                   return usage(
                       "unknown drill '%s'%s\nAvailable drills: %s"
                           .formatted(
-                              name, Suggestions.hint(name, known), String.join(", ", known)));
+                              name,
+                              SpellingSuggestions.hint(name, known),
+                              String.join(", ", known)));
                 });
     var file = reportFile();
     var historyPath = historyFile(drill);

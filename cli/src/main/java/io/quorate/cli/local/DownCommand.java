@@ -1,6 +1,6 @@
 package io.quorate.cli.local;
 
-import io.quorate.cli.Durations;
+import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.harness.local.LocalCluster;
@@ -29,7 +29,7 @@ public final class DownCommand extends Subcommand {
 
   @Option(
       names = "--grace",
-      converter = Durations.class,
+      converter = DurationConverter.class,
       paramLabel = "DURATION",
       description = "Time to wait for a graceful shutdown before sending SIGKILL (default: 10s).")
   private Duration grace = Duration.ofSeconds(10);

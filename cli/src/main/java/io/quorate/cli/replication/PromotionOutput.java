@@ -1,6 +1,6 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.data.UncommittedOutput;
+import io.quorate.cli.data.UncommittedWritesOutput;
 import io.quorate.cli.output.Output;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.PromotionResult;
@@ -61,13 +61,13 @@ public final class PromotionOutput {
               .add("message", promotion.message());
       promotion
           .uncommittedWrites()
-          .ifPresent(pending -> fields.add("pending", UncommittedOutput.json(pending)));
+          .ifPresent(pending -> fields.add("pending", UncommittedWritesOutput.json(pending)));
       output.document(fields);
     } else {
       output.line(promotion.message() + ".");
       promotion
           .uncommittedWrites()
-          .map(UncommittedOutput::lines)
+          .map(UncommittedWritesOutput::lines)
           .ifPresent(lines -> lines.forEach(output::line));
     }
   }

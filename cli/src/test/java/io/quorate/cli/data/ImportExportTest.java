@@ -205,7 +205,7 @@ class ImportExportTest {
 
   @Test
   void readsClassFilesFromTheRunningJdk() throws Exception {
-    try (var cursor = new JrtPairs("jdk/").open()) {
+    try (var cursor = new JdkClassFileSource("jdk/").open()) {
       var first = cursor.next().orElseThrow();
       assertTrue(first.key().utf8().startsWith("jdk/"), first::toString);
       assertTrue(first.key().utf8().endsWith(".class"), first::toString);

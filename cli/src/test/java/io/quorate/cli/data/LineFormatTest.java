@@ -22,7 +22,7 @@ class LineFormatTest {
       var key = i % 2 == 0 ? Bytes.utf8("käy\t\"" + i) : bytes(random);
       var value = i % 3 == 0 ? Bytes.utf8("line\nline\\" + i) : bytes(random);
       var pair = format.read("f", 7, format.write(key, value));
-      assertEquals(new Pairs.Pair(7, key, value), pair, "seed 11, pair " + i);
+      assertEquals(new KeyValueSource.Pair(7, key, value), pair, "seed 11, pair " + i);
     }
   }
 

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /** Generates the error codes in docs/reference/errors.md, and finds the errors that nodes log. */
 public final class ErrorTables {
   private static final Path ROOT = Path.of("..");
-  private static final String CLIENT_MAPPING = "io.quorate.client.internal.Failures";
+  private static final String CLIENT_MAPPING = "io.quorate.client.internal.ErrorMapper";
   private static final String HTTP_MAPPING = "io.quorate.server.transport.http.HttpErrors";
 
   /** Matches the comment (group 1) and the name (group 2) of an enum value in a proto file. */

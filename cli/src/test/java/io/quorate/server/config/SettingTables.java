@@ -24,7 +24,7 @@ public final class SettingTables {
 
   /** Returns the setting names that are accepted for compatibility with other products' guides. */
   public static Collection<String> aliases() {
-    return GuideAliases.names();
+    return CompatibilityAliases.names();
   }
 
   private static <T> List<String> row(Setting<T> key) {

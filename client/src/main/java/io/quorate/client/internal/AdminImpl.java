@@ -44,19 +44,19 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   public ClusterStatus status() {
     var request =
         StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
-    return DecodeStatus.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
+    return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
   }
 
   @Override
   public ClusterStatus statusFromAllEndpoints() {
-    return DecodeStatus.cluster(new StatusCollector(unary, timeout).run());
+    return StatusDecoder.cluster(new StatusCollector(unary, timeout).run());
   }
 
   @Override
   public NodeStatus localStatus(String endpoint) {
     var request =
         StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
-    return DecodeStatus.node(
+    return StatusDecoder.node(
         unary.queryNode(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
   }
 
@@ -116,7 +116,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
         .query(ClusterGrpc.getElectionsMethod(), request, timeout)
         .getElectionsList()
         .stream()
-        .map(DecodeStatus::election)
+        .map(StatusDecoder::election)
         .toList();
   }
 
@@ -195,7 +195,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
             .orElseThrow(
                 () -> new IllegalArgumentException("no node " + node + " in this cluster"));
     var request = ResyncRequest.newBuilder().setStart(begin).build();
-    return DecodeStatus.resync(
+    return StatusDecoder.resync(
         unary.queryNode(address, ClusterGrpc.getResyncMethod(), request, timeout));
   }
 
@@ -232,7 +232,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
    * request is safe to retry either way.
    */
   private ScrubReport scrub(ScrubRequest.Builder request) {
-    return DecodeStatus.scrub(
+    return StatusDecoder.scrub(
         unary.query(
             ClusterGrpc.getScrubMethod(),
             request.setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build(),

@@ -83,9 +83,9 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
 
   @Override
   public CompletableFuture<DocumentPage> getAll(List<String> ids) {
-    return Batches.gets(ids)
+    return BatchSplitter.gets(ids)
         .sendAsync(batch -> run(0, scope -> calls.get(callOptions, batch, scope)))
-        .thenApply(Batches::page);
+        .thenApply(BatchSplitter::page);
   }
 
   @Override
@@ -156,11 +156,13 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
 
   @Override
   public CompletableFuture<WriteDocumentsResult> upsertAll(List<Document> documents) {
-    return Batches.upserts(documents).sendAsync(this::upsert).thenApply(Batches::written);
+    return BatchSplitter.upserts(documents)
+        .sendAsync(this::upsert)
+        .thenApply(BatchSplitter::written);
   }
 
   @Override
   public CompletableFuture<DeleteDocumentsResult> deleteAll(List<String> ids) {
-    return Batches.deletes(ids).sendAsync(this::delete).thenApply(Batches::deleted);
+    return BatchSplitter.deletes(ids).sendAsync(this::delete).thenApply(BatchSplitter::deleted);
   }
 }

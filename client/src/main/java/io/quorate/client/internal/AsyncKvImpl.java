@@ -74,7 +74,7 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
 
   @Override
   public CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys) {
-    return run(Sizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(RequestSizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -114,20 +114,21 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
 
   @Override
   public CompletableFuture<TransactionResult> transaction(Transaction transaction) {
-    return run(Sizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
+    return run(
+        RequestSizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override
   public CompletableFuture<Optional<WriteInfo>> putAll(Map<Bytes, Bytes> entries) {
     return entries.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
-        : Batches.puts(entries)
-            .sendAsync(batch -> transaction(Batches.transaction(batch)))
-            .thenApply(Batches::lastWrite);
+        : BatchSplitter.puts(entries)
+            .sendAsync(batch -> transaction(BatchSplitter.transaction(batch)))
+            .thenApply(BatchSplitter::lastWrite);
   }
 
   @Override
   public CompletableFuture<List<Optional<KeyValue>>> getAll(List<Bytes> keys) {
-    return Batches.keys(keys).sendAsync(this::multiGet).thenApply(Batches::values);
+    return BatchSplitter.keys(keys).sendAsync(this::multiGet).thenApply(BatchSplitter::values);
   }
 }

@@ -51,9 +51,9 @@ final class CallDispatcher implements Connection.Events {
           .build();
 
   private final ClientEventLoop loop;
-  private final Members members;
-  private final Router router;
-  private final Sessions sessions;
+  private final EndpointManager members;
+  private final CallRouter router;
+  private final SessionManager sessions;
   private final SessionToken token;
   private final LostWriteCheck lostWrites;
   private final RetryPolicy retries = new RetryPolicy(System.nanoTime());
@@ -65,21 +65,21 @@ final class CallDispatcher implements Connection.Events {
   private boolean closed;
 
   CallDispatcher(
-      ClientSettings settings, ClientEventLoop loop, Channels channels, SessionToken token) {
+      ClientSettings settings, ClientEventLoop loop, ChannelFactory channels, SessionToken token) {
     this.loop = loop;
     this.token = token;
     timer = new SharedTimer(loop, this::checkDueCalls);
-    members = new Members(settings.endpoints(), settings.discover(), loop, channels, this);
-    router = new Router(members, settings.region());
-    sessions = new Sessions(settings, this);
+    members = new EndpointManager(settings.endpoints(), settings.discover(), loop, channels, this);
+    router = new CallRouter(members, settings.region());
+    sessions = new SessionManager(settings, this);
     lostWrites = new LostWriteCheck(this, token, channels.identity);
   }
 
-  Members members() {
+  EndpointManager members() {
     return members;
   }
 
-  Sessions sessions() {
+  SessionManager sessions() {
     return sessions;
   }
 
@@ -362,7 +362,7 @@ final class CallDispatcher implements Connection.Events {
     } else if (reply.hasWrite() && reply.getWrite().getResult().hasRejected()) {
       var write = reply.getWrite();
       var rejected = write.getResult().getRejected();
-      onError(call, attempt, Failures.error(rejected, write.getNode()), true);
+      onError(call, attempt, ErrorMapper.error(rejected, write.getNode()), true);
     } else if (reply.hasRead() && lostWrites.holdReadIfUnverified(call)) {
       scheduleCheck(call);
     } else if (call.isWrite() ? reply.hasWrite() : reply.hasRead()) {
@@ -399,9 +399,9 @@ final class CallDispatcher implements Connection.Events {
   // ---- errors
 
   private void onError(Call call, Attempt attempt, Error error, boolean replicated) {
-    call.addHistory(attempt.connection.node() + ": " + Failures.text(error));
+    call.addHistory(attempt.connection.node() + ": " + ErrorMapper.text(error));
     call.lastError = error;
-    call.uncertain |= call.isWrite() && Failures.outcome(error) == Outcome.UNKNOWN;
+    call.uncertain |= call.isWrite() && ErrorMapper.outcome(error) == Outcome.UNKNOWN;
     if (!error.getLeader().isEmpty()) {
       members.applyLeaderHint(error.getLeader());
     }

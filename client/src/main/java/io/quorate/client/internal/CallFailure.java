@@ -22,8 +22,8 @@ record CallFailure(QuorateException exception) {
 
   /** Returns the failure for an error response that will not be retried. */
   static CallFailure rejected(Call call, Error error, boolean replicated) {
-    var code = Failures.code(error.getCode());
-    var outcome = outcome(call, code, Failures.outcome(error), replicated);
+    var code = ErrorMapper.code(error.getCode());
+    var outcome = outcome(call, code, ErrorMapper.outcome(error), replicated);
     return of(call, code, outcome, error.getMessage(), error);
   }
 
@@ -65,7 +65,7 @@ record CallFailure(QuorateException exception) {
     if (error != null) {
       return of(
           call,
-          Failures.code(error.getCode()),
+          ErrorMapper.code(error.getCode()),
           outcome(call),
           timeoutText + "; " + error.getMessage(),
           error);
@@ -141,12 +141,12 @@ record CallFailure(QuorateException exception) {
             message.toString(),
             retryable,
             retryAfterMs == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(retryAfterMs)),
-            Decode.nonEmpty(node),
+            ProtoDecoder.nonEmpty(node),
             history,
             operation,
             null);
     return new CallFailure(
-        Failures.exception(failure, error == null ? Error.getDefaultInstance() : error));
+        ErrorMapper.exception(failure, error == null ? Error.getDefaultInstance() : error));
   }
 
   private static String lastNode(Call call) {

@@ -34,7 +34,7 @@ final class ClientContext {
 
   final ClientSettings settings;
   final ClientEventLoop loop;
-  final Channels channels;
+  final ChannelFactory channels;
   final CallDispatcher calls;
   final SessionToken token = new SessionToken();
 
@@ -49,7 +49,7 @@ final class ClientContext {
   ClientContext(ClientSettings settings, @Nullable Executor callbacks) {
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
-    channels = new Channels(loop);
+    channels = new ChannelFactory(loop);
     calls = new CallDispatcher(settings, loop, channels, token);
     limiter = new InFlightLimiter(settings);
   }
@@ -192,7 +192,7 @@ final class ClientContext {
    * Returns the timeout error for a call that the event loop failed to complete by its deadline.
    */
   private static QuorateException stalled(@Nullable Call call) {
-    return Failures.exception(
+    return ErrorMapper.exception(
         new ErrorDetails(
             ErrorCode.TIMEOUT,
             call == null || call.isWrite() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
@@ -227,7 +227,7 @@ final class ClientContext {
   }
 
   static QuorateException internalError(Throwable cause) {
-    return Failures.exception(
+    return ErrorMapper.exception(
         new ErrorDetails(
             ErrorCode.INTERNAL,
             Outcome.UNKNOWN,
@@ -241,6 +241,6 @@ final class ClientContext {
   }
 
   private static QuorateException error(ErrorCode code, Outcome outcome, String message) {
-    return Failures.exception(ErrorDetails.of(code, outcome, message));
+    return ErrorMapper.exception(ErrorDetails.of(code, outcome, message));
   }
 }

@@ -37,7 +37,7 @@ public final class ClientImpl implements QuorateClient {
 
   private static final Bytes PROBE_KEY = Bytes.utf8("ready");
 
-  private final @Nullable HistoryLog log;
+  private final @Nullable OperationRecorder log;
   private final ClientContext context;
   private final KvCalls kvCalls;
   private final CallOptions callOptions;
@@ -47,7 +47,7 @@ public final class ClientImpl implements QuorateClient {
   public ClientImpl(
       ClientSettings settings, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
     // Open the history file first, so that no thread has been started if it fails.
-    log = recording == null ? null : new HistoryLog(recording, settings);
+    log = recording == null ? null : new OperationRecorder(recording, settings);
     context = new ClientContext(settings, callbacks);
     kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
     callOptions = CallOptions.of(settings);

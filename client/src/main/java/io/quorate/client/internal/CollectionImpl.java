@@ -94,8 +94,9 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
 
   @Override
   public DocumentPage getAll(List<String> ids) {
-    return Batches.page(
-        Batches.gets(ids).send(batch -> run(0, scope -> calls.get(callOptions, batch, scope))));
+    return BatchSplitter.page(
+        BatchSplitter.gets(ids)
+            .send(batch -> run(0, scope -> calls.get(callOptions, batch, scope))));
   }
 
   @Override
@@ -163,11 +164,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
 
   @Override
   public WriteDocumentsResult upsertAll(List<Document> documents) {
-    return Batches.written(Batches.upserts(documents).send(this::upsert));
+    return BatchSplitter.written(BatchSplitter.upserts(documents).send(this::upsert));
   }
 
   @Override
   public DeleteDocumentsResult deleteAll(List<String> ids) {
-    return Batches.deleted(Batches.deletes(ids).send(this::delete));
+    return BatchSplitter.deleted(BatchSplitter.deletes(ids).send(this::delete));
   }
 }

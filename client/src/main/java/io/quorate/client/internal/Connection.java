@@ -93,7 +93,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   Connection(
       Endpoint node,
       ClientEventLoop loop,
-      Channels channels,
+      ChannelFactory channels,
       long connectTimeoutMs,
       Events events) {
     this.node = node;
@@ -251,7 +251,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
           node.rejection = rejection;
           epoch = identity.epoch();
           if (rejection != null) {
-            close(Failures.text(rejection));
+            close(ErrorMapper.text(rejection));
           }
         });
   }
@@ -301,9 +301,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     loop.run(
         () -> {
           if (!closed) {
-            node.rejection = Failures.error(trailers);
+            node.rejection = ErrorMapper.error(trailers);
           }
-          close(Failures.text(node.address(), status, trailers));
+          close(ErrorMapper.text(node.address(), status, trailers));
         });
   }
 

@@ -148,7 +148,7 @@ record DocumentCalls(KvCalls kv, String name) {
 
   CompletableFuture<WriteDocumentsResult> put(
       CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
-    var put = documents.toBuilder().setPrecondition(Encode.precondition(precondition));
+    var put = documents.toBuilder().setPrecondition(ProtoEncoder.precondition(precondition));
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
@@ -236,7 +236,7 @@ record DocumentCalls(KvCalls kv, String name) {
         next.length == 0
             ? Optional.empty()
             : Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(next)),
-        Decode.header(reply.getHeader()));
+        ProtoDecoder.header(reply.getHeader()));
   }
 
   CompletableFuture<DeleteDocumentsResult> delete(
@@ -291,7 +291,7 @@ record DocumentCalls(KvCalls kv, String name) {
     var query =
         QueryDocuments.newBuilder()
             .setCollection(name)
-            .setFilter(DeleteFilters.encode(filter))
+            .setFilter(DeleteFilterValidator.encode(filter))
             .setLimit(1000)
             .setIdsOnly(true);
     // Query the IDs with linearizable reads, because a weaker level could miss recently written
@@ -380,6 +380,7 @@ record DocumentCalls(KvCalls kv, String name) {
     }
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
-            reply -> DocumentCodec.result(reply.getSearch(), Decode.header(reply.getHeader())));
+            reply ->
+                DocumentCodec.result(reply.getSearch(), ProtoDecoder.header(reply.getHeader())));
   }
 }

@@ -77,7 +77,7 @@ final class InFlightLimiter {
   }
 
   private QuorateException limitReached() {
-    return Failures.exception(
+    return ErrorMapper.exception(
         new ErrorDetails(
             ErrorCode.OVERLOADED,
             Outcome.NOT_APPLIED,

@@ -60,7 +60,7 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
       if (Thread.currentThread().isInterrupted()) {
-        throw Failures.exception(
+        throw ErrorMapper.exception(
             ErrorDetails.of(
                 ErrorCode.CANCELLED,
                 Outcome.NOT_APPLIED,
@@ -89,7 +89,7 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
 
   private ResyncStatus sendResync(NodeStatus node, ResyncRequest.Builder request) {
     try {
-      return DecodeStatus.resync(
+      return StatusDecoder.resync(
           unary.queryNode(
               node.address(), ClusterGrpc.getResyncMethod(), request.build(), REQUEST_TIMEOUT));
     } catch (QuorateException failure) {

@@ -58,9 +58,9 @@ class KvCalls {
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put =
         Put.newBuilder()
-            .setKey(Encode.bytes(key))
-            .setValue(Encode.bytes(value))
-            .setPrecondition(Encode.precondition(options.precondition()))
+            .setKey(ProtoEncoder.bytes(key))
+            .setValue(ProtoEncoder.bytes(value))
+            .setPrecondition(ProtoEncoder.precondition(options.precondition()))
             .setLeaseId(options.leaseId())
             .setReturnPrevious(options.returnPrevious());
     return write(callOptions, Operation.newBuilder().setPut(put).build(), scope)
@@ -71,7 +71,7 @@ class KvCalls {
                   result.getVersion(),
                   result.getCreateIndex(),
                   result.hasPrevious()
-                      ? Optional.of(Decode.keyValue(result.getPrevious()))
+                      ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
                       : Optional.empty(),
                   written.info(),
                   written.reply().getTentative());
@@ -82,8 +82,8 @@ class KvCalls {
       CallOptions callOptions, Bytes key, DeleteOptions options, CallScope scope) {
     var delete =
         Delete.newBuilder()
-            .setKey(Encode.bytes(key))
-            .setPrecondition(Encode.precondition(options.precondition()))
+            .setKey(ProtoEncoder.bytes(key))
+            .setPrecondition(ProtoEncoder.precondition(options.precondition()))
             .setReturnPrevious(options.returnPrevious());
     return write(callOptions, Operation.newBuilder().setDelete(delete).build(), scope)
         .thenApply(
@@ -92,7 +92,7 @@ class KvCalls {
               return new DeleteResult(
                   result.getDeleted(),
                   result.hasPrevious()
-                      ? Optional.of(Decode.keyValue(result.getPrevious()))
+                      ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
                       : Optional.empty(),
                   written.info());
             });
@@ -123,7 +123,7 @@ class KvCalls {
   private CompletableFuture<DeleteRangeResult> deleteRange(
       CallOptions callOptions, Bytes start, Bytes end, CallScope scope, long before) {
     var operation =
-        Operation.newBuilder().setDeleteRange(Encode.deleteRange(start, end, 0)).build();
+        Operation.newBuilder().setDeleteRange(ProtoEncoder.deleteRange(start, end, 0)).build();
     return write(callOptions, operation, scope)
         .exceptionallyCompose(
             failure ->
@@ -134,7 +134,8 @@ class KvCalls {
               var deleted = before + result.getDeleted();
               scope.restartTimeout();
               return result.getMore()
-                  ? deleteRange(callOptions, Decode.bytes(result.getResume()), end, scope, deleted)
+                  ? deleteRange(
+                      callOptions, ProtoDecoder.bytes(result.getResume()), end, scope, deleted)
                   : CompletableFuture.completedFuture(
                       new DeleteRangeResult(deleted, written.info()));
             });
@@ -194,14 +195,15 @@ class KvCalls {
 
   CompletableFuture<TransactionResult> transaction(
       CallOptions callOptions, Transaction transaction, CallScope scope) {
-    var operation = Operation.newBuilder().setTransaction(Encode.transaction(transaction)).build();
+    var operation =
+        Operation.newBuilder().setTransaction(ProtoEncoder.transaction(transaction)).build();
     return write(callOptions, operation, scope)
         .thenApply(
             written -> {
               var result = written.reply().getResult().getTransaction();
               return new TransactionResult(
                   result.getSucceeded(),
-                  result.getResultsList().stream().map(Decode::result).toList(),
+                  result.getResultsList().stream().map(ProtoDecoder::result).toList(),
                   written.info());
             });
   }
@@ -211,7 +213,7 @@ class KvCalls {
 
   /** Submits a write in the client's session, so that retries apply it at most once. */
   CompletableFuture<Written> write(CallOptions callOptions, Operation operation, CallScope scope) {
-    var request = new Request.Write(operation, Encode.concern(callOptions.concern()), true);
+    var request = new Request.Write(operation, ProtoEncoder.concern(callOptions.concern()), true);
     return context
         .calls
         .submit(request, scope)
@@ -222,7 +224,7 @@ class KvCalls {
               if (id == null) {
                 throw new AssertionError("session write has no sequence number");
               }
-              return new Written(reply, Decode.writeInfo(reply, id));
+              return new Written(reply, ProtoDecoder.writeInfo(reply, id));
             });
   }
 
@@ -256,15 +258,15 @@ class KvCalls {
           id, Outcome.NOT_APPLIED, resolved.getIndex(), Optional.empty(), Optional.empty());
     }
     if (result.hasRejected()) {
-      var error = Failures.error(result.getRejected(), reply.getNode());
+      var error = ErrorMapper.error(result.getRejected(), reply.getNode());
       var failure =
           new ErrorDetails(
-              Failures.code(error.getCode()),
+              ErrorMapper.code(error.getCode()),
               Outcome.NOT_APPLIED,
               error.getMessage(),
               false,
               Optional.empty(),
-              Decode.nonEmpty(error.getNode()),
+              ProtoDecoder.nonEmpty(error.getNode()),
               List.of(),
               Optional.of(id),
               null);
@@ -273,35 +275,37 @@ class KvCalls {
           Outcome.NOT_APPLIED,
           resolved.getIndex(),
           Optional.empty(),
-          Optional.of(Failures.exception(failure, error)));
+          Optional.of(ErrorMapper.exception(failure, error)));
     }
-    OpResult done = Decode.result(result);
+    OpResult done = ProtoDecoder.result(result);
     return new OperationOutcome(
         id, Outcome.APPLIED, resolved.getIndex(), Optional.of(done), Optional.empty());
   }
 
   CompletableFuture<GetResult> get(CallOptions callOptions, Bytes key, CallScope scope) {
-    var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(Encode.bytes(key)));
+    var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(ProtoEncoder.bytes(key)));
     return read(callOptions, read, scope)
         .thenApply(
-            reply -> new GetResult(Decode.found(reply.getGet()), Decode.header(reply.getHeader())));
+            reply ->
+                new GetResult(
+                    ProtoDecoder.found(reply.getGet()), ProtoDecoder.header(reply.getHeader())));
   }
 
   CompletableFuture<MultiGetResult> multiGet(
       CallOptions callOptions, List<Bytes> keys, CallScope scope) {
     var get = MultiGet.newBuilder();
-    keys.forEach(key -> get.addKeys(Encode.bytes(key)));
+    keys.forEach(key -> get.addKeys(ProtoEncoder.bytes(key)));
     return read(callOptions, ReadRequest.newBuilder().setMultiGet(get), scope)
         .thenApply(
             reply ->
                 new MultiGetResult(
-                    reply.getMultiGet().getResultsList().stream().map(Decode::found).toList(),
-                    Decode.header(reply.getHeader())));
+                    reply.getMultiGet().getResultsList().stream().map(ProtoDecoder::found).toList(),
+                    ProtoDecoder.header(reply.getHeader())));
   }
 
   CompletableFuture<ScanPage> scanPage(
       CallOptions callOptions, ScanOptions options, @Nullable PageToken page, CallScope scope) {
-    var scan = Encode.scan(options).toBuilder();
+    var scan = ProtoEncoder.scan(options).toBuilder();
     if (page != null) {
       scan.setPage(page.page());
     }
@@ -320,9 +324,9 @@ class KvCalls {
               var found = reply.getScan();
               var header = reply.hasHeader() ? reply.getHeader() : found.getHeader();
               return new ScanPage(
-                  Decode.keyValues(found.getKvsList()),
+                  ProtoDecoder.keyValues(found.getKvsList()),
                   PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
-                  Decode.header(header));
+                  ProtoDecoder.header(header));
             })
         .whenComplete(
             (found, failure) -> {
@@ -335,7 +339,7 @@ class KvCalls {
 
   /** Notifies the node that it can release the scan's snapshot. Does not wait for the response. */
   void release(CallOptions callOptions, ScanOptions options, PageToken page) {
-    var scan = Encode.scan(options).toBuilder().setPage(page.page()).setRelease(true);
+    var scan = ProtoEncoder.scan(options).toBuilder().setPage(page.page()).setRelease(true);
     var read = withReadOptions(callOptions, null, ReadRequest.newBuilder().setScan(scan));
     var unused =
         context.calls.submit(
@@ -367,14 +371,15 @@ class KvCalls {
       if (session != null) {
         // Send a token from a different cluster unchanged, so that the node rejects it.
         var same = token == null || token.group().equals(session.group());
-        options.setToken(Encode.token(token == null ? session : same ? session.max(token) : token));
+        options.setToken(
+            ProtoEncoder.token(token == null ? session : same ? session.max(token) : token));
       } else if (token != null) {
-        options.setToken(Encode.token(token));
+        options.setToken(ProtoEncoder.token(token));
       }
     } else if (consistency instanceof Consistency.AtLeast atLeast) {
       options
           .setConsistency(io.quorate.proto.v1.Consistency.AT_LEAST)
-          .setToken(Encode.token(atLeast.token()));
+          .setToken(ProtoEncoder.token(atLeast.token()));
     } else if (consistency instanceof Consistency.Bounded bounded) {
       options
           .setConsistency(io.quorate.proto.v1.Consistency.BOUNDED)
@@ -399,7 +404,7 @@ class KvCalls {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException
         && sent != null
-        && Decode.token(request.getOptions().getToken()).equals(sent)) {
+        && ProtoDecoder.token(request.getOptions().getToken()).equals(sent)) {
       context.token.forget(sent, context.channels.identity.epoch());
     }
   }

@@ -81,7 +81,7 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public MultiGetResult multiGet(List<Bytes> keys) {
-    return run(Sizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(RequestSizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -126,19 +126,21 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public TransactionResult transaction(Transaction transaction) {
-    return run(Sizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
+    return run(
+        RequestSizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override
   public Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries) {
     return entries.isEmpty()
         ? Optional.empty()
-        : Batches.lastWrite(
-            Batches.puts(entries).send(batch -> transaction(Batches.transaction(batch))));
+        : BatchSplitter.lastWrite(
+            BatchSplitter.puts(entries)
+                .send(batch -> transaction(BatchSplitter.transaction(batch))));
   }
 
   @Override
   public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
-    return Batches.values(Batches.keys(keys).send(this::multiGet));
+    return BatchSplitter.values(BatchSplitter.keys(keys).send(this::multiGet));
   }
 }

@@ -31,7 +31,7 @@ record LeaseCalls(KvCalls kv) {
       CallOptions callOptions, Operation.Builder operation, CallScope scope) {
     var sent = System.nanoTime();
     return kv.write(callOptions, operation.build(), scope)
-        .thenApply(written -> Decode.lease(written.reply().getResult().getLease(), sent));
+        .thenApply(written -> ProtoDecoder.lease(written.reply().getResult().getLease(), sent));
   }
 
   /**
@@ -57,7 +57,9 @@ record LeaseCalls(KvCalls kv) {
         .thenCompose(
             reply -> {
               var leases = reply.getLeases();
-              leases.getLeasesList().forEach(lease -> found.add(Decode.leaseInfo(lease, sent)));
+              leases
+                  .getLeasesList()
+                  .forEach(lease -> found.add(ProtoDecoder.leaseInfo(lease, sent)));
               return leases.getNext() == 0
                   ? CompletableFuture.completedFuture(List.copyOf(found))
                   : list(callOptions, leases.getNext(), found, scope);
@@ -71,7 +73,7 @@ record LeaseCalls(KvCalls kv) {
         .thenApply(
             reply ->
                 reply.getLease().getFound()
-                    ? Optional.of(Decode.leaseInfo(reply.getLease(), sent))
+                    ? Optional.of(ProtoDecoder.leaseInfo(reply.getLease(), sent))
                     : Optional.empty());
   }
 }

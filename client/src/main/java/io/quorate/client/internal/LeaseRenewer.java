@@ -78,7 +78,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     }
     var message = "lease %d was not renewed in time and may have expired".formatted(lease.id());
     var failure = ErrorDetails.of(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
-    context.loop.runCallback(() -> ended.completeExceptionally(Failures.exception(failure)));
+    context.loop.runCallback(() -> ended.completeExceptionally(ErrorMapper.exception(failure)));
   }
 
   /**

@@ -130,7 +130,7 @@ final class LostWriteCheck {
     var options =
         ReadOptions.newBuilder()
             .setConsistency(Consistency.AT_LEAST)
-            .setToken(Encode.token(write))
+            .setToken(ProtoEncoder.token(write))
             .build();
     var read =
         ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(PROBE_KEY)).setOptions(options);

@@ -82,10 +82,10 @@ record PromotionCalls(
             .map(
                 target ->
                     new UncommittedWrites.Target(
-                        Decode.nonEmpty(target.getCollection()),
-                        Decode.bytes(target.getKey()),
+                        ProtoDecoder.nonEmpty(target.getCollection()),
+                        ProtoDecoder.bytes(target.getKey()),
                         target.hasEnd()
-                            ? Optional.of(Decode.bytes(target.getEnd()))
+                            ? Optional.of(ProtoDecoder.bytes(target.getEnd()))
                             : Optional.empty()))
             .toList();
     return new UncommittedWrites(pending.getOperations(), targets, pending.getTruncated());

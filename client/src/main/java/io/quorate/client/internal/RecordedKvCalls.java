@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
  * is sent, and its outcome when it completes.
  */
 final class RecordedKvCalls extends KvCalls {
-  private final HistoryLog log;
+  private final OperationRecorder log;
 
-  RecordedKvCalls(ClientContext context, HistoryLog log) {
+  RecordedKvCalls(ClientContext context, OperationRecorder log) {
     super(context);
     this.log = log;
   }

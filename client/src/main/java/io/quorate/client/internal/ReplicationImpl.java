@@ -45,7 +45,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   public ReplicationStatus status() {
     var request =
         StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
-    return DecodeStatus.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout))
+    return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout))
         .replication();
   }
 

@@ -54,7 +54,7 @@ final class RequestEncoder {
   private static WriteRequest write(Request.Write write, Call call, int timeoutMs) {
     var request = WriteRequest.newBuilder().setOperation(write.operation()).setTimeoutMs(timeoutMs);
     var concern = write.concern();
-    var committed = Encode.COMMITTED.equals(concern);
+    var committed = ProtoEncoder.COMMITTED.equals(concern);
     request.setAcceptTentative(write.operation().hasPut() && !committed);
     if (concern != null && !committed) {
       request.setConcern(concern);

@@ -213,10 +213,12 @@ final class RollbackReplay {
   }
 
   private Compared key(io.quorate.proto.v1.RolledBackRecord record) {
-    var key = Decode.bytes(record.getKey());
+    var key = ProtoDecoder.bytes(record.getKey());
     var current = kv.get(key).kv();
     var lost =
-        record.hasValue() ? Optional.of(Decode.bytes(record.getValue())) : Optional.<Bytes>empty();
+        record.hasValue()
+            ? Optional.of(ProtoDecoder.bytes(record.getValue()))
+            : Optional.<Bytes>empty();
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
@@ -224,7 +226,7 @@ final class RollbackReplay {
             key,
             lost,
             current.map(KeyValue::value),
-            Decode.nonZero(record.getLeaseId()),
+            ProtoDecoder.nonZero(record.getLeaseId()),
             status,
             ""),
         current.map(KeyValue::modifyIndex).orElse(0L));
@@ -289,7 +291,7 @@ final class RollbackReplay {
                   kv.callOptions().timeout(),
                   0,
                   scope -> kv.kv().read(kv.callOptions(), request, scope));
-      var epoch = Decode.header(reply.getHeader()).epoch();
+      var epoch = ProtoDecoder.header(reply.getHeader()).epoch();
       if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
         // Restart reading the change log, because the new epoch may reuse its sequence numbers.
         cursor.setFrom(0);

@@ -79,13 +79,13 @@ final class SessionToken {
     if (reply.hasRead()) {
       var read = reply.getRead();
       var header = read.hasHeader() ? read.getHeader() : read.getScan().getHeader();
-      observe(Decode.token(header.getToken()));
+      observe(ProtoDecoder.token(header.getToken()));
     } else if (reply.getWrite().getTentative()) {
-      var token = Decode.token(reply.getWrite().getToken());
+      var token = ProtoDecoder.token(reply.getWrite().getToken());
       tentative.merge(token.term(), token, ConsistencyToken::max);
     } else {
       var write = reply.hasWrite() ? reply.getWrite() : reply.getError().getWrite();
-      var token = Decode.token(write.getToken());
+      var token = ProtoDecoder.token(write.getToken());
       observe(token);
       if (token.index() != 0 && hasChangedData(write.getResult())) {
         written.merge(token.epoch(), token, ConsistencyToken::max);

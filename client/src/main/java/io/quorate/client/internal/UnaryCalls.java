@@ -98,11 +98,11 @@ final class UnaryCalls {
                 ? Math.min(FIRST_ATTEMPT_TIMEOUT_NANOS << Math.min(count, 8), remaining)
                 : remaining);
       } catch (StatusRuntimeException failed) {
-        var error = Failures.error(failed.getTrailers());
+        var error = ErrorMapper.error(failed.getTrailers());
         attempts.add(
             connection.node()
                 + ": "
-                + Failures.text(last, failed.getStatus(), failed.getTrailers()));
+                + ErrorMapper.text(last, failed.getStatus(), failed.getTrailers()));
         var retry = idempotent ? isRetryable(error) : hadNoEffect(error);
         // Do not start an attempt that the deadline could cut short, because that would turn a
         // known outcome into an unknown one.
@@ -161,10 +161,11 @@ final class UnaryCalls {
       }
       return callOnce(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
-      var text = address + ": " + Failures.text(address, failed.getStatus(), failed.getTrailers());
+      var text =
+          address + ": " + ErrorMapper.text(address, failed.getStatus(), failed.getTrailers());
       throw exception(
           failed,
-          Failures.error(failed.getTrailers()),
+          ErrorMapper.error(failed.getTrailers()),
           idempotent,
           address,
           address,
@@ -198,15 +199,16 @@ final class UnaryCalls {
   }
 
   private static QuorateException notSent(ErrorCode code, String address, String reason) {
-    return Failures.exception(ErrorDetails.of(code, Outcome.NOT_APPLIED, address + ": " + reason));
+    return ErrorMapper.exception(
+        ErrorDetails.of(code, Outcome.NOT_APPLIED, address + ": " + reason));
   }
 
   private void resolve(String address, Duration timeout) {
-    var resolution = new FutureTask<>(() -> Channels.resolve(address));
+    var resolution = new FutureTask<>(() -> ChannelFactory.resolve(address));
     try {
       context.loop.dnsExecutor().execute(resolution);
     } catch (RejectedExecutionException e) {
-      throw Failures.exception(
+      throw ErrorMapper.exception(
           ErrorDetails.of(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "the client is closed"));
     }
     ErrorCode code;
@@ -217,7 +219,7 @@ final class UnaryCalls {
     } catch (ExecutionException failed) {
       boolean unknown = failed.getCause() instanceof UnknownHostException;
       code = unknown ? ErrorCode.UNAVAILABLE : ErrorCode.INVALID_ARGUMENT;
-      reason = unknown ? Channels.UNRESOLVED_MESSAGE : "invalid address; expected HOST:PORT";
+      reason = unknown ? ChannelFactory.UNRESOLVED_MESSAGE : "invalid address; expected HOST:PORT";
     } catch (TimeoutException late) {
       code = ErrorCode.TIMEOUT;
       reason = "DNS lookup timed out after " + timeout.toMillis() + " ms";
@@ -253,7 +255,7 @@ final class UnaryCalls {
     return error != null
         && switch (error.getCode()) {
           case NOT_LEADER, UNAVAILABLE, OVERLOADED ->
-              Failures.outcome(error) == io.quorate.proto.v1.Outcome.NOT_APPLIED;
+              ErrorMapper.outcome(error) == io.quorate.proto.v1.Outcome.NOT_APPLIED;
           default -> false;
         };
   }
@@ -265,12 +267,12 @@ final class UnaryCalls {
       String node,
       String address,
       List<String> attempts) {
-    var code = error == null ? code(failed.getStatus()) : Failures.code(error.getCode());
+    var code = error == null ? code(failed.getStatus()) : ErrorMapper.code(error.getCode());
     var unimplemented = failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
     var outcome = idempotent || unimplemented ? Outcome.NOT_APPLIED : outcome(error);
     var message =
         error == null
-            ? Failures.text(address, failed.getStatus(), failed.getTrailers())
+            ? ErrorMapper.text(address, failed.getStatus(), failed.getTrailers())
             : error.getMessage();
     if (outcome == Outcome.UNKNOWN) {
       message += "; the operation may have been applied: check the cluster status to find out";
@@ -286,14 +288,14 @@ final class UnaryCalls {
             attempts,
             Optional.empty(),
             failed);
-    return Failures.exception(failure, error == null ? Error.getDefaultInstance() : error);
+    return ErrorMapper.exception(failure, error == null ? Error.getDefaultInstance() : error);
   }
 
   private static Outcome outcome(@Nullable Error error) {
     if (error == null) {
       return Outcome.UNKNOWN;
     }
-    return switch (Failures.outcome(error)) {
+    return switch (ErrorMapper.outcome(error)) {
       case APPLIED -> Outcome.APPLIED;
       case NOT_APPLIED -> Outcome.NOT_APPLIED;
       default -> Outcome.UNKNOWN;

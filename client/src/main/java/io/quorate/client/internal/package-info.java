@@ -4,8 +4,8 @@
  *
  * <p>A blocking put passes from {@code KvImpl} through {@code ClientContext} to {@code KvCalls},
  * which builds the request and submits it to {@code CallDispatcher}. On the event loop, {@code
- * Router} picks a node (normally the leader), {@code Sessions} assigns a sequence number, and
- * {@code Connection} queues the request and sends it as soon as the stream is writable. The
+ * CallRouter} picks a node (normally the leader), {@code SessionManager} assigns a sequence number,
+ * and {@code Connection} queues the request and sends it as soon as the stream is writable. The
  * response returns through {@code CallDispatcher} to {@code KvCalls}, which decodes the result for
  * the waiting thread.
  *

@@ -1,15 +1,15 @@
 package io.quorate.harness.drill;
 
-import io.quorate.harness.fault.DiskStall;
-import io.quorate.harness.fault.Drain;
+import io.quorate.harness.fault.DiskStallFault;
+import io.quorate.harness.fault.DrainFault;
 import io.quorate.harness.fault.Fault;
-import io.quorate.harness.fault.Kill;
+import io.quorate.harness.fault.GracefulStopFault;
+import io.quorate.harness.fault.KillFault;
 import io.quorate.harness.fault.LeaderTransfer;
-import io.quorate.harness.fault.Partition;
-import io.quorate.harness.fault.Pause;
-import io.quorate.harness.fault.Stop;
+import io.quorate.harness.fault.PartitionFault;
+import io.quorate.harness.fault.PauseFault;
 import io.quorate.harness.fault.Switchover;
-import io.quorate.harness.fault.Wipe;
+import io.quorate.harness.fault.WipeFault;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +23,7 @@ public enum Drill {
   LEADER_KILL(
       true,
       "Kills the leader (SIGKILL), then restarts it.",
-      context -> List.of(new Kill(context.leader(), context.local()))),
+      context -> List.of(new KillFault(context.leader(), context.local()))),
   STEP_DOWN(
       false,
       "Makes the leader step down in favor of the best candidate.",
@@ -31,19 +31,20 @@ public enum Drill {
   FOLLOWER_KILL(
       true,
       "Kills a follower (SIGKILL), then restarts it.",
-      context -> List.of(new Kill(context.anyFollower(), context.local()))),
+      context -> List.of(new KillFault(context.anyFollower(), context.local()))),
   LEADER_PAUSE(
       true,
       "Pauses the leader (SIGSTOP) until a new leader is elected, then resumes it.",
-      context -> List.of(new Pause(context.leader(), context.local()))),
+      context -> List.of(new PauseFault(context.leader(), context.local()))),
   PARTITION_LEADER(
       true,
       "Isolates the leader from its peers but not from clients (requires root and nft).",
-      context -> List.of(new Partition(context.leader(), context.local()))),
+      context -> List.of(new PartitionFault(context.leader(), context.local()))),
   DISK_STALL(
       true,
       "Temporarily freezes the leader's file system (requires root and a dedicated mount).",
-      context -> List.of(new DiskStall(context.leader(), context.local(), context.outputFiles()))),
+      context ->
+          List.of(new DiskStallFault(context.leader(), context.local(), context.outputFiles()))),
   ROLLING_RESTART(
       true,
       "Restarts each node in turn (SIGTERM), the leader last, as in a rolling upgrade.",
@@ -51,7 +52,7 @@ public enum Drill {
   FOLLOWER_WIPE(
       true,
       "Kills a follower and erases its data, then restarts it as a new member.",
-      context -> List.of(new Wipe(context.anyFollower(), context.local()))),
+      context -> List.of(new WipeFault(context.anyFollower(), context.local()))),
   TRANSFER(
       false,
       "Transfers leadership to a random follower.",
@@ -79,7 +80,7 @@ public enum Drill {
   DRAIN(
       false,
       "Drains the leader as for maintenance, then makes it eligible for leadership again.",
-      context -> List.of(new Drain(context.leader(), context.admin())));
+      context -> List.of(new DrainFault(context.leader(), context.admin())));
 
   private final boolean needsHost;
   private final String description;
@@ -95,8 +96,9 @@ public enum Drill {
 
   private static List<Fault> rollingRestart(DrillContext context) {
     var faults = new ArrayList<Fault>();
-    for (var follower : context.followers()) faults.add(new Stop(follower, context.local()));
-    faults.add(new Stop(context.leader(), context.local()));
+    for (var follower : context.followers())
+      faults.add(new GracefulStopFault(follower, context.local()));
+    faults.add(new GracefulStopFault(context.leader(), context.local()));
     return faults;
   }
 

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  *     history is linearizable
  */
 record DrillMeasurements(
-    List<Probe> probes,
-    Gaps gaps,
-    FirstWrites firstWrites,
-    Requests requests,
+    List<ProbeWrite> probes,
+    WriteGaps gaps,
+    RecoveryTimes firstWrites,
+    RequestCounts requests,
     WriteAudit audit,
     List<String> violations) {
   private static final int MAX_VIOLATIONS = 20;
@@ -29,12 +29,12 @@ record DrillMeasurements(
   }
 
   static DrillMeasurements of(History history, String probeKey, List<InjectedFault> faults) {
-    var probes = Probe.of(history, probeKey);
+    var probes = ProbeWrite.of(history, probeKey);
     return new DrillMeasurements(
         probes,
-        Gaps.of(probes, faults.getFirst().atNanos()),
-        FirstWrites.of(history, faults),
-        Requests.of(history),
+        WriteGaps.of(probes, faults.getFirst().atNanos()),
+        RecoveryTimes.of(history, faults),
+        RequestCounts.of(history),
         WriteAudit.of(history),
         violations(history));
   }

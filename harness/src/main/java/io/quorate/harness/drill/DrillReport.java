@@ -28,7 +28,7 @@ public record DrillReport(
     DrillMeasurements measurements,
     String probeKey,
     Path history,
-    List<Replay> replays,
+    List<RollbackReplayResult> replays,
     List<String> errors) {
   public DrillReport {
     faults = List.copyOf(faults);

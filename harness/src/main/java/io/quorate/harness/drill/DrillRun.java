@@ -86,7 +86,7 @@ public final class DrillRun {
   private final Timestamp startTime = Timestamp.now();
   private final List<InjectedFault> injectedFaults = new ArrayList<>();
   private final List<Long> undoneAt = new ArrayList<>();
-  private final List<Replay> replays = new ArrayList<>();
+  private final List<RollbackReplayResult> replays = new ArrayList<>();
   private final List<String> errors = new ArrayList<>();
 
   private DrillRun(Config config, QuorateClient cluster) {
@@ -180,7 +180,7 @@ public final class DrillRun {
             .writeConcern(WriteConcern.COMMITTED)
             .recordHistory(config.history())
             .build();
-    var load = new Workload(client, prefix, config.seed());
+    var load = new DrillWorkload(client, prefix, config.seed());
     try {
       cleanup.push("delete the keys under " + prefix, this::deleteKeys);
       var loadEntry = cleanup.push("stop the workload", () -> stop(load));
@@ -217,7 +217,7 @@ public final class DrillRun {
     var replication = cluster.replication();
     for (var rollback : replication.rollbacks()) {
       if (!rollback.replayed() && rollback.written().isAfter(startTime.wall())) {
-        replays.add(new Replay(rollback, replication.replay(rollback).size()));
+        replays.add(new RollbackReplayResult(rollback, replication.replay(rollback).size()));
       }
     }
   }
@@ -234,7 +234,7 @@ public final class DrillRun {
     }
   }
 
-  private void warmUp(Workload load) throws InterruptedException {
+  private void warmUp(DrillWorkload load) throws InterruptedException {
     var start = new InjectedFault("", false, false, System.nanoTime());
     if (!load.awaitAcknowledged(WARM_UP_WRITES, start, WARM_UP_TIMEOUT)) {
       throw new HarnessException(
@@ -244,7 +244,7 @@ public final class DrillRun {
     }
   }
 
-  private void runFault(Fault fault, Workload load, List<String> voters) throws Exception {
+  private void runFault(Fault fault, DrillWorkload load, List<String> voters) throws Exception {
     var unsafeReason =
         fault.stopsNode()
             ? health.awaitSafe(fault.node(), NEXT_FAULT_TIMEOUT)
@@ -292,7 +292,7 @@ public final class DrillRun {
     return injectedFaults.getLast();
   }
 
-  private void stop(Workload load) throws InterruptedException {
+  private void stop(DrillWorkload load) throws InterruptedException {
     load.stop();
     var unresolved = load.resolveUnknownWrites();
     if (unresolved > 0) {
@@ -307,7 +307,7 @@ public final class DrillRun {
   }
 
   private DrillReport report(long termBefore) throws IOException, InterruptedException {
-    var probeKey = Workload.probeKey(prefix);
+    var probeKey = DrillWorkload.probeKey(prefix);
     var history = History.read(config.history());
     var measurements = DrillMeasurements.of(history, probeKey, injectedFaults);
     if (!replays.isEmpty()) checkRollbackFiles(history);

@@ -51,7 +51,7 @@ final class ReportHtml {
             verdict,
             escape(report.drill().description()),
             list(report.reasons()),
-            new Timeline(report).svg(),
+            new TimelineChart(report).svg(),
             ReportText.rows(report).stream().map(ReportHtml::row).collect(Collectors.joining()),
             list(report.measurements().violations()));
   }

@@ -57,19 +57,22 @@ public final class ReportJson {
               .add("new_leader", fault.newLeader())
               .add("time", report.startTime().wall(fault.atNanos()).toString())
               .add("time_ns", fault.atNanos())
-              .add("first_write_ms", first.map(at -> Millis.of(at - fault.atNanos())).orElse(null));
+              .add(
+                  "first_write_ms",
+                  first.map(at -> MillisConversion.of(at - fault.atNanos())).orElse(null));
       fault
           .promotedNanos()
           .ifPresent(
               requestedAt ->
                   fields.add(
-                      "promotion_ms", first.map(at -> Millis.of(at - requestedAt)).orElse(null)));
+                      "promotion_ms",
+                      first.map(at -> MillisConversion.of(at - requestedAt)).orElse(null)));
       all.add(fields);
     }
     return all;
   }
 
-  private static Json.Fields replay(Replay replay) {
+  private static Json.Fields replay(RollbackReplayResult replay) {
     return Json.fields()
         .add("name", replay.rollback().name())
         .add("node", replay.rollback().node())

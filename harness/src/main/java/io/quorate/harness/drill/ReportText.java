@@ -1,7 +1,7 @@
 package io.quorate.harness.drill;
 
 import io.quorate.harness.text.DurationFormat;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -101,7 +101,7 @@ public final class ReportText {
       rows.add(
           new Row(
               "election",
-              "%s, leader %s".formatted(Terms.format(election.term()), election.to()),
+              "%s, leader %s".formatted(TermFormat.format(election.term()), election.to()),
               election.trigger() + ": " + election.cause()));
     }
     rows.add(new Row("history", report.history().toString(), ""));

@@ -26,7 +26,7 @@ public final class PrimaryKill implements Fault {
   private final Optional<String> unsupportedReason;
   private final LocalCluster cluster;
   private final Replication replication;
-  private final List<Kill> killed = new ArrayList<>();
+  private final List<KillFault> killed = new ArrayList<>();
   private OptionalLong promotedNanos = OptionalLong.empty();
 
   /**
@@ -46,7 +46,7 @@ public final class PrimaryKill implements Fault {
     this.times = times;
     this.unsupportedReason = unsupportedReason;
     this.cluster = cluster;
-    this.replication = replication.withTimeout(Kill.START_TIMEOUT);
+    this.replication = replication.withTimeout(KillFault.START_TIMEOUT);
   }
 
   @Override
@@ -73,7 +73,7 @@ public final class PrimaryKill implements Fault {
     var primary = node;
     for (var time = 1; time <= times; time++) {
       if (time > 1) Thread.sleep(KILL_INTERVAL);
-      var kill = new Kill(primary, cluster);
+      var kill = new KillFault(primary, cluster);
       killed.add(kill);
       kill.inject();
       if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());

@@ -5,7 +5,7 @@ package io.quorate.harness.load;
  * never unknown.
  */
 record FailureCategory(OperationKind kind, String code, boolean unknown) {
-  static FailureCategory of(OperationKind kind, Failure failure) {
+  static FailureCategory of(OperationKind kind, OperationFailure failure) {
     return new FailureCategory(
         kind, failure.code(), failure.unknown() && kind == OperationKind.PUT);
   }

@@ -9,7 +9,7 @@ import java.util.List;
  * @param readShare the fraction of operations that are gets, from 0 to 1
  * @param seed the random seed, which reproduces the choice of operations but not their timing
  */
-public record LoadPlan(Keys keys, int valueSize, double readShare, long seed) {
+public record LoadPlan(KeySpace keys, int valueSize, double readShare, long seed) {
   public LoadPlan {
     if (valueSize < 0) {
       throw new IllegalArgumentException("value size must not be negative; found " + valueSize);

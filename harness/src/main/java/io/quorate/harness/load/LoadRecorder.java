@@ -25,11 +25,11 @@ final class LoadRecorder {
    */
   private static final int SIGNIFICANT_DIGITS = 3;
 
-  private static final Failure NO_VALUE = new Failure("NOT_FOUND", false);
+  private static final OperationFailure NO_VALUE = new OperationFailure("NOT_FOUND", false);
 
   private final Clock clock;
-  private final PerKind<Recorder> latencies =
-      PerKind.create(() -> new Recorder(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS));
+  private final PerOperationKind<Recorder> latencies =
+      PerOperationKind.create(() -> new Recorder(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS));
   private final Map<FailureCategory, LongAdder> failures = new ConcurrentHashMap<>();
   private final LongAccumulator oldestFailure = new LongAccumulator(Long::min, Long.MAX_VALUE);
   private final LongAdder notSent = new LongAdder();
@@ -49,7 +49,7 @@ final class LoadRecorder {
   boolean recordCompletion(
       OperationKind kind,
       long startNanos,
-      Target target,
+      LoadTarget target,
       @Nullable Object response,
       @Nullable Throwable thrown) {
     if (thrown != null) {
@@ -81,7 +81,7 @@ final class LoadRecorder {
   }
 
   /** Returns the results recorded since the previous call and starts a new interval. */
-  Interval interval() {
+  IntervalResults interval() {
     var startNanos = from;
     from = clock.nanos();
     var failed = new HashMap<FailureCategory, Long>();
@@ -90,7 +90,7 @@ final class LoadRecorder {
           var count = counter.sumThenReset();
           if (count > 0) failed.put(key, count);
         });
-    return new Interval(
+    return new IntervalResults(
         startNanos,
         from,
         latencies.map(recorder -> recorder.getIntervalHistogram()),

@@ -46,19 +46,19 @@ public final class LoadRun {
   public record Times(int warmUpSeconds, int seconds, Duration callTimeout) {}
 
   private final List<OperationKind> kinds;
-  private final Generator generator;
+  private final LoadGenerator generator;
   private final LoadRecorder recorder;
   private final Times times;
   private final Clock clock;
   private final FailureStreak streak;
-  private final Totals warmUp = new Totals();
-  private final Totals measured = new Totals();
-  private final Totals late = new Totals();
-  private final List<SecondSample> seconds = new ArrayList<>();
+  private final IntervalTotals warmUp = new IntervalTotals();
+  private final IntervalTotals measured = new IntervalTotals();
+  private final IntervalTotals late = new IntervalTotals();
+  private final List<PerSecondSample> seconds = new ArrayList<>();
 
   LoadRun(
       List<OperationKind> kinds,
-      Generator generator,
+      LoadGenerator generator,
       LoadRecorder recorder,
       Times times,
       Clock clock) {
@@ -72,14 +72,16 @@ public final class LoadRun {
 
   /** Creates a run that sends the planned workload to the given targets. */
   public static LoadRun of(
-      LoadPlan plan, Schedule schedule, List<? extends Target> targets, Times times) {
+      LoadPlan plan, SendSchedule schedule, List<? extends LoadTarget> targets, Times times) {
     var clock = new SystemClock();
     var recorder = new LoadRecorder(clock);
     var generator =
         switch (schedule) {
-          case Schedule.Closed closed ->
-              new ClosedLoop(plan, targets, closed.callers(), recorder, clock, afterPause());
-          case Schedule.Open open -> new OpenLoop(plan, targets, open, recorder, clock);
+          case SendSchedule.Closed closed ->
+              new ClosedLoopGenerator(
+                  plan, targets, closed.callers(), recorder, clock, afterPause());
+          case SendSchedule.Open open ->
+              new OpenLoopGenerator(plan, targets, open, recorder, clock);
         };
     return new LoadRun(plan.kinds(), generator, recorder, times, clock);
   }
@@ -94,7 +96,7 @@ public final class LoadRun {
    * @param interruption a latch that stops the run early when released
    * @param progress the consumer of the sample taken each second
    */
-  public Report run(CountDownLatch interruption, Consumer<SecondSample> progress)
+  public LoadReport run(CountDownLatch interruption, Consumer<PerSecondSample> progress)
       throws InterruptedException {
     var _ = recorder.interval(); // starts the first interval
     generator.start();
@@ -105,7 +107,7 @@ public final class LoadRun {
     streak.update(rest);
     late.add(rest);
     var totals = measured.nanos() > 0 ? measured : warmUp;
-    return new Report(
+    return new LoadReport(
         verdict(result, totals),
         kinds,
         totals,
@@ -116,7 +118,7 @@ public final class LoadRun {
   }
 
   private RunResult measure(
-      long startNanos, CountDownLatch interruption, Consumer<SecondSample> progress)
+      long startNanos, CountDownLatch interruption, Consumer<PerSecondSample> progress)
       throws InterruptedException {
     var totalSeconds = times.warmUpSeconds() + times.seconds();
     for (var number = 1; number <= totalSeconds; number++) {
@@ -128,12 +130,12 @@ public final class LoadRun {
     return RunResult.DONE;
   }
 
-  private SecondSample sample(int number) {
+  private PerSecondSample sample(int number) {
     var interval = recorder.interval();
     streak.update(interval);
     var warm = number <= times.warmUpSeconds();
     (warm ? warmUp : measured).add(interval);
-    var second = SecondSample.of(number, warm, interval);
+    var second = PerSecondSample.of(number, warm, interval);
     seconds.add(second);
     return second;
   }
@@ -157,7 +159,7 @@ public final class LoadRun {
    * counts as unresponsive only if that streak lasted at least half the call timeout, so a few
    * quick rejections do not count.
    */
-  private RunResult verdict(RunResult result, Totals totals) {
+  private RunResult verdict(RunResult result, IntervalTotals totals) {
     if (result != RunResult.DONE) return result;
     var unresponsive = streak.nanos(clock.nanos()) >= times.callTimeout().toNanos() / 2;
     var noSuccesses = kinds.stream().allMatch(kind -> totals.operations(kind) == 0);
@@ -177,7 +179,7 @@ public final class LoadRun {
       lastSuccess = startNanos;
     }
 
-    void update(Interval interval) {
+    void update(IntervalResults interval) {
       if (interval.operations() > 0) {
         lastSuccess = interval.to();
         failing = false;

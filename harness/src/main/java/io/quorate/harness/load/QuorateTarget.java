@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Adapts a Quorate client to the load generator, with separately configured views for writes and
  * reads.
  */
-public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements Target {
+public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements LoadTarget {
   @Override
   public CompletableFuture<?> put(byte[] key, byte[] value) {
     return writes.put(key, value);
@@ -29,9 +29,9 @@ public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements Target {
   }
 
   @Override
-  public Failure failure(Throwable cause) {
+  public OperationFailure failure(Throwable cause) {
     return cause instanceof QuorateException e
-        ? new Failure(e.code().name(), e.outcome() == Outcome.UNKNOWN)
-        : new Failure(ErrorCode.INTERNAL.name(), true);
+        ? new OperationFailure(e.code().name(), e.outcome() == Outcome.UNKNOWN)
+        : new OperationFailure(ErrorCode.INTERNAL.name(), true);
   }
 }

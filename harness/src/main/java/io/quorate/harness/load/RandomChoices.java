@@ -6,10 +6,10 @@ import java.util.concurrent.CompletableFuture;
 /** Chooses random operations, keys and values for one sender. Not thread-safe. */
 final class RandomChoices {
   private final LoadPlan plan;
-  private final Values values;
+  private final ValueGenerator values;
   private final SplittableRandom random;
 
-  RandomChoices(LoadPlan plan, Values values, SplittableRandom random) {
+  RandomChoices(LoadPlan plan, ValueGenerator values, SplittableRandom random) {
     this.plan = plan;
     this.values = values;
     this.random = random;
@@ -21,7 +21,7 @@ final class RandomChoices {
   }
 
   /** Sends an operation on a random key. All failures are reported through the returned future. */
-  CompletableFuture<?> send(OperationKind kind, Target target) {
+  CompletableFuture<?> send(OperationKind kind, LoadTarget target) {
     var key = plan.keys().key(random.nextInt(plan.keys().count()));
     try {
       return switch (kind) {

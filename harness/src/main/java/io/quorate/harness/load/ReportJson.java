@@ -16,7 +16,7 @@ public final class ReportJson {
    * Returns the JSON fields of a report. Latencies are in microseconds, and are null if no
    * operation succeeded.
    */
-  public static Json.Fields of(Report report) {
+  public static Json.Fields of(LoadReport report) {
     return Json.fields()
         .add("operations", report.operations())
         .add("ops_per_second", tenths(report.opsPerSecond()))
@@ -32,7 +32,7 @@ public final class ReportJson {
         .add("per_second", report.perSecond().stream().map(ReportJson::second).toList());
   }
 
-  private static Json.Fields outcomes(Report report) {
+  private static Json.Fields outcomes(LoadReport report) {
     return Json.fields()
         .add("ok", report.operations() + report.late())
         .add("ok_late", report.late())
@@ -42,7 +42,7 @@ public final class ReportJson {
         .add("unfinished", report.unfinished());
   }
 
-  private static Json.Fields byOperation(Report report) {
+  private static Json.Fields byOperation(LoadReport report) {
     var fields = Json.fields();
     for (var kind : report.kinds()) {
       fields.add(
@@ -56,7 +56,7 @@ public final class ReportJson {
     return fields;
   }
 
-  private static Json.Fields second(SecondSample second) {
+  private static Json.Fields second(PerSecondSample second) {
     return Json.fields()
         .add("second", second.number())
         .add("warm_up", second.warmUp())
@@ -68,19 +68,19 @@ public final class ReportJson {
         .add("latency_us", latency(second.latency()));
   }
 
-  private static Json.Fields latency(Optional<Latency> latency) {
+  private static Json.Fields latency(Optional<LatencySummary> latency) {
     return Json.fields()
-        .add("p50", micros(latency, Latency::p50))
-        .add("p90", micros(latency, Latency::p90))
-        .add("p99", micros(latency, Latency::p99))
-        .add("p999", micros(latency, Latency::p999))
-        .add("max", micros(latency, Latency::max))
-        .add("mean", micros(latency, Latency::mean))
-        .add("min", micros(latency, Latency::min));
+        .add("p50", micros(latency, LatencySummary::p50))
+        .add("p90", micros(latency, LatencySummary::p90))
+        .add("p99", micros(latency, LatencySummary::p99))
+        .add("p999", micros(latency, LatencySummary::p999))
+        .add("max", micros(latency, LatencySummary::max))
+        .add("mean", micros(latency, LatencySummary::mean))
+        .add("min", micros(latency, LatencySummary::min));
   }
 
   private static @Nullable Double micros(
-      Optional<Latency> latency, ToDoubleFunction<Latency> part) {
+      Optional<LatencySummary> latency, ToDoubleFunction<LatencySummary> part) {
     return latency.isEmpty() ? null : tenths(part.applyAsDouble(latency.get()) / 1_000);
   }
 

@@ -11,7 +11,7 @@ public final class ReportText {
   private ReportText() {}
 
   /** Returns the results table, followed by a line for each kind of problem that occurred. */
-  public static String of(Report report) {
+  public static String of(LoadReport report) {
     var text = new StringBuilder(table(report).toString());
     if (report.errors() > 0) {
       text.append(
@@ -30,7 +30,7 @@ public final class ReportText {
     return text.toString();
   }
 
-  private static Table table(Report report) {
+  private static Table table(LoadReport report) {
     var table =
         new Table(
             "OPERATION", "COUNT", "PER SECOND", "MIN", "MEAN", "P50", "P90", "P99", "P99.9", "MAX");
@@ -49,27 +49,27 @@ public final class ReportText {
   }
 
   private static void row(
-      Table table, String name, long count, double perSecond, Optional<Latency> latency) {
+      Table table, String name, long count, double perSecond, Optional<LatencySummary> latency) {
     table.row(
         name,
         "%,d".formatted(count),
         "%,.0f".formatted(perSecond),
-        text(latency, Latency::min),
+        text(latency, LatencySummary::min),
         text(latency, each -> Math.round(each.mean())),
-        text(latency, Latency::p50),
-        text(latency, Latency::p90),
-        text(latency, Latency::p99),
-        text(latency, Latency::p999),
-        text(latency, Latency::max));
+        text(latency, LatencySummary::p50),
+        text(latency, LatencySummary::p90),
+        text(latency, LatencySummary::p99),
+        text(latency, LatencySummary::p999),
+        text(latency, LatencySummary::max));
   }
 
-  private static String codes(Report report) {
+  private static String codes(LoadReport report) {
     return report.errorsByCode().entrySet().stream()
         .map(each -> "%s %,d".formatted(each.getKey(), each.getValue()))
         .collect(Collectors.joining(", "));
   }
 
-  private static String partial(Report report) {
+  private static String partial(LoadReport report) {
     var reason =
         switch (report.result()) {
           case INTERRUPTED -> "interrupted";
@@ -81,19 +81,20 @@ public final class ReportText {
   }
 
   /** Returns a progress line for one completed second. */
-  public static String progress(SecondSample second) {
+  public static String progress(PerSecondSample second) {
     return "%4d s  %,9.0f/s  p50 %s  p99 %s  max %s%s%s"
         .formatted(
             second.number(),
             second.opsPerSecond(),
-            text(second.latency(), Latency::p50),
-            text(second.latency(), Latency::p99),
-            text(second.latency(), Latency::max),
+            text(second.latency(), LatencySummary::p50),
+            text(second.latency(), LatencySummary::p99),
+            text(second.latency(), LatencySummary::max),
             second.errors() > 0 ? "  errors %,d".formatted(second.errors()) : "",
             second.warmUp() ? "  (warm-up)" : "");
   }
 
-  private static String text(Optional<Latency> latency, ToLongFunction<Latency> part) {
+  private static String text(
+      Optional<LatencySummary> latency, ToLongFunction<LatencySummary> part) {
     return latency.isEmpty() ? "-" : text(part.applyAsLong(latency.get()));
   }
 

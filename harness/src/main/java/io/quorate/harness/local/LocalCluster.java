@@ -1,8 +1,8 @@
 package io.quorate.harness.local;
 
 import io.quorate.harness.HarnessException;
-import io.quorate.harness.os.Connections;
-import io.quorate.harness.os.Ports;
+import io.quorate.harness.os.PortAllocator;
+import io.quorate.harness.os.TcpConnections;
 import io.quorate.harness.text.ToolName;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -141,7 +141,7 @@ public final class LocalCluster {
     start(started);
     file.save();
     try {
-      var dead = new Readiness(this, timeout).await();
+      var dead = new ClusterReadiness(this, timeout).await();
       if (dead.isPresent()) {
         stop(started, GRACE);
         throw dead.get().failure(file.settings());
@@ -213,7 +213,7 @@ public final class LocalCluster {
     var deadline = System.nanoTime() + timeout.toNanos();
     while (!hasFinishedStartup(node)) {
       if (NodeProcess.find(node(node.name())).isEmpty())
-        throw new DeadNode(node).failure(file.settings());
+        throw new NodeStartFailure(node).failure(file.settings());
       if (System.nanoTime() >= deadline) {
         throw new HarnessException(
             HarnessException.Kind.NOT_READY,
@@ -230,7 +230,7 @@ public final class LocalCluster {
    * its cluster.
    */
   private static void requireServing(LocalNode node) throws IOException {
-    var status = NodeHttp.get(node, "/status");
+    var status = NodeHttpClient.get(node, "/status");
     if (TERMINAL_STATES.contains(String.valueOf(status.get("state")))) {
       throw HarnessException.failed(
           "%s is running but cannot serve requests: %s"
@@ -241,7 +241,7 @@ public final class LocalCluster {
   /** Returns whether the node is serving clients or reports that it is waiting for other nodes. */
   private static boolean hasFinishedStartup(LocalNode node) {
     try {
-      var status = NodeHttp.get(node, "/status");
+      var status = NodeHttpClient.get(node, "/status");
       // A node reports its Raft address only after it has joined a group.
       return hasField(status, "raft") || hasField(status, "reason");
     } catch (IOException e) {
@@ -263,8 +263,8 @@ public final class LocalCluster {
 
   private static void requireFreePorts(LocalNode node) {
     for (int port : node.ports()) {
-      if (!Ports.isFree(port)) {
-        var owner = Connections.listener(port).map(LocalCluster::describeOwner).orElse("");
+      if (!PortAllocator.isFree(port)) {
+        var owner = TcpConnections.listener(port).map(LocalCluster::describeOwner).orElse("");
         throw HarnessException.failed(
             "port %d for %s is in use%s; choose other ports with --base-port"
                 .formatted(port, node.name(), owner));

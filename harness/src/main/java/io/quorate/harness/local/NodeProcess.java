@@ -22,7 +22,7 @@ public final class NodeProcess {
 
   /** The environment variables that configure the CLI and must not be passed to nodes. */
   private static final List<String> CLI_VARIABLES =
-      List.of("QUORATE_ENDPOINTS", NodeJvm.OVERRIDE_VARIABLE);
+      List.of("QUORATE_ENDPOINTS", NodeJvmOptions.OVERRIDE_VARIABLE);
 
   /** The index of the thread count in {@code /proc/PID/stat}, relative to the state field. */
   private static final int THREAD_COUNT_FIELD = 17;
@@ -35,7 +35,7 @@ public final class NodeProcess {
    */
   static LocalNode start(LocalNode node, Map<String, String> environment) throws IOException {
     var command = new ArrayList<>(detached());
-    command.addAll(NodeJvm.command(environment));
+    command.addAll(NodeJvmOptions.command(environment));
     command.addAll(List.of("--config", node.config().toString()));
     var settings = new HashMap<>(environment);
     settings
@@ -61,7 +61,7 @@ public final class NodeProcess {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
-    NodeJvm.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
+    NodeJvmOptions.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
     builder.environment().putAll(variables);
     return builder;
   }

@@ -33,7 +33,8 @@ class DrillMeasurementsTest {
     history.ok(1, "n1", 0, 10).ok(2, "n1", 11, 20).ok(3, "n2", 21, 320).ok(4, "n2", 321, 330);
     var gaps = measure(leaderFaultAt(25)).gaps();
     assertEquals(
-        List.of(300L, 10L), gaps.all().stream().map(gap -> Millis.of(gap.nanos())).toList());
+        List.of(300L, 10L),
+        gaps.all().stream().map(gap -> MillisConversion.of(gap.nanos())).toList());
     assertEquals(300, gaps.maxMs());
     assertEquals(10, gaps.p50Ms());
   }
@@ -93,7 +94,7 @@ class DrillMeasurementsTest {
   @Test
   void callsAreCountedByTheirOutcome() {
     history.ok(1, "n1", 0, 10).failed("d/r1", "x", 20, 30).unknown("d/r1", "y", 31, 40);
-    assertEquals(new Requests(1, 1, 1, 1), measure(followerFaultAt(5)).requests());
+    assertEquals(new RequestCounts(1, 1, 1, 1), measure(followerFaultAt(5)).requests());
   }
 
   @Test

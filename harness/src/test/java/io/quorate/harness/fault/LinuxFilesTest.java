@@ -3,7 +3,7 @@ package io.quorate.harness.fault;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.harness.os.Connections;
+import io.quorate.harness.os.TcpConnections;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 class LinuxFilesTest {
   @Test
   void parsesThePortsAndInodeOfEachSocket() {
-    var table = new HashMap<String, Connections.End>();
-    Connections.parse(
+    var table = new HashMap<String, TcpConnections.End>();
+    TcpConnections.parse(
         List.of(
             "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid "
                 + " timeout inode",
@@ -35,9 +35,9 @@ class LinuxFilesTest {
         table);
     assertEquals(
         Map.of(
-            "socket:[4711]", new Connections.End(7400, 54_321),
-            "socket:[4712]", new Connections.End(7400, 0),
-            "socket:[4713]", new Connections.End(7401, 54_322)),
+            "socket:[4711]", new TcpConnections.End(7400, 54_321),
+            "socket:[4712]", new TcpConnections.End(7400, 0),
+            "socket:[4713]", new TcpConnections.End(7401, 54_322)),
         table);
   }
 
@@ -48,11 +48,11 @@ class LinuxFilesTest {
     try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var client = new Socket(server.getInetAddress(), server.getLocalPort());
         var accepted = server.accept()) {
-      var end = new Connections.End(client.getLocalPort(), accepted.getLocalPort());
-      var found = Connections.between(self, List.of(self));
+      var end = new TcpConnections.End(client.getLocalPort(), accepted.getLocalPort());
+      var found = TcpConnections.between(self, List.of(self));
       assertTrue(found.contains(end) && found.contains(end.other()), found::toString);
       assertEquals(
-          Optional.of(ProcessHandle.current()), Connections.listener(server.getLocalPort()));
+          Optional.of(ProcessHandle.current()), TcpConnections.listener(server.getLocalPort()));
     }
   }
 

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 
 /** A fake store whose operations complete only when the test completes them. Not thread-safe. */
-final class FakeTarget implements Target {
+final class FakeTarget implements LoadTarget {
   private final ArrayDeque<CompletableFuture<Object>> outstanding = new ArrayDeque<>();
   private int requestCount;
   private int synchronousRemaining;

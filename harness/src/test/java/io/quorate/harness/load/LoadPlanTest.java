@@ -21,30 +21,31 @@ class LoadPlanTest {
 
   @Test
   void keysSortInNumericOrder() {
-    var keys = new Keys("bench/", Keys.MAX_COUNT);
+    var keys = new KeySpace("bench/", KeySpace.MAX_COUNT);
     assertEquals("bench/0000000000", text(keys.key(0)));
     assertEquals("bench/0000000907", text(keys.key(907)));
-    assertEquals("bench/0099999999", text(keys.key(Keys.MAX_COUNT - 1)));
+    assertEquals("bench/0099999999", text(keys.key(KeySpace.MAX_COUNT - 1)));
     assertEquals("bench/0100000000", text(keys.key(keys.count())));
   }
 
   @Test
   void rejectsInvalidParameters() {
-    assertThrows(IllegalArgumentException.class, () -> new Keys("bench/", 0));
-    assertThrows(IllegalArgumentException.class, () -> new Keys("bench/", Keys.MAX_COUNT + 1));
-    var keys = new Keys("bench/", 1);
+    assertThrows(IllegalArgumentException.class, () -> new KeySpace("bench/", 0));
+    assertThrows(
+        IllegalArgumentException.class, () -> new KeySpace("bench/", KeySpace.MAX_COUNT + 1));
+    var keys = new KeySpace("bench/", 1);
     assertThrows(IllegalArgumentException.class, () -> new LoadPlan(keys, -1, 0, 1));
     assertThrows(IllegalArgumentException.class, () -> new LoadPlan(keys, 1, 1.5, 1));
     assertThrows(IllegalArgumentException.class, () -> new LoadPlan(keys, 1, Double.NaN, 1));
-    assertThrows(IllegalArgumentException.class, () -> new Schedule.Closed(0));
-    assertThrows(IllegalArgumentException.class, () -> new Schedule.Open(0, 1));
-    assertThrows(IllegalArgumentException.class, () -> new Schedule.Open(Double.NaN, 1));
-    assertThrows(IllegalArgumentException.class, () -> new Schedule.Open(1, 0));
+    assertThrows(IllegalArgumentException.class, () -> new SendSchedule.Closed(0));
+    assertThrows(IllegalArgumentException.class, () -> new SendSchedule.Open(0, 1));
+    assertThrows(IllegalArgumentException.class, () -> new SendSchedule.Open(Double.NaN, 1));
+    assertThrows(IllegalArgumentException.class, () -> new SendSchedule.Open(1, 0));
   }
 
   @Test
   void derivesOperationKindsFromTheReadShare() {
-    var keys = new Keys("bench/", 1);
+    var keys = new KeySpace("bench/", 1);
     assertEquals(List.of(OperationKind.PUT), new LoadPlan(keys, 1, 0, 1).kinds());
     assertEquals(List.of(OperationKind.GET), new LoadPlan(keys, 1, 1, 1).kinds());
     assertEquals(
@@ -52,7 +53,7 @@ class LoadPlanTest {
   }
 
   /** A target that records the keys and values it receives. */
-  private static final class RecordingTarget implements Target {
+  private static final class RecordingTarget implements LoadTarget {
     private final List<String> keys = new ArrayList<>();
     private final List<String> values = new ArrayList<>();
 
@@ -73,8 +74,8 @@ class LoadPlanTest {
   private static RecordingTarget send(long seed) {
     var target = new RecordingTarget();
     var random = new SplittableRandom(seed);
-    var plan = new LoadPlan(new Keys("bench/", 8), 16, 0.25, seed);
-    var choices = new RandomChoices(plan, new Values(16, random), random);
+    var plan = new LoadPlan(new KeySpace("bench/", 8), 16, 0.25, seed);
+    var choices = new RandomChoices(plan, new ValueGenerator(16, random), random);
     for (var i = 0; i < 1_000; i++) {
       assertTrue(choices.send(choices.kind(), target).isDone());
     }
@@ -101,19 +102,19 @@ class LoadPlanTest {
   void theLoaderPutsEveryKeyOnceUnlessItIsStopped() {
     var one = new RecordingTarget();
     var other = new RecordingTarget();
-    var plan = new LoadPlan(new Keys("bench/", 1_001), 4, 1, 1);
-    assertEquals(1_001, Loader.load(plan, List.of(one, other), () -> false).keys());
+    var plan = new LoadPlan(new KeySpace("bench/", 1_001), 4, 1, 1);
+    assertEquals(1_001, KeyPreloader.load(plan, List.of(one, other), () -> false).keys());
     var all = new TreeSet<>(one.keys);
     all.addAll(other.keys);
     assertEquals(1_001, all.size());
     assertEquals(501, one.keys.size());
-    assertEquals(0, Loader.load(plan, List.of(one), () -> true).keys());
+    assertEquals(0, KeyPreloader.load(plan, List.of(one), () -> true).keys());
   }
 
   @Test
   void valuesHaveTheRequestedSize() {
     var random = new SplittableRandom(1);
-    assertArrayEquals(new byte[0], new Values(0, random).next(random));
-    assertEquals(1 << 20, new Values(1 << 20, random).next(random).length);
+    assertArrayEquals(new byte[0], new ValueGenerator(0, random).next(random));
+    assertEquals(1 << 20, new ValueGenerator(1 << 20, random).next(random).length);
   }
 }

@@ -16,7 +16,7 @@ class LoadRecorderTest {
    * A target that treats the response "hit" as a hit and uses an exception's message as its error
    * code.
    */
-  private static final class StubTarget implements Target {
+  private static final class StubTarget implements LoadTarget {
     @Override
     public CompletableFuture<?> put(byte[] key, byte[] value) {
       throw new AssertionError("this test should not send operations");
@@ -33,14 +33,15 @@ class LoadRecorderTest {
     }
 
     @Override
-    public Failure failure(Throwable cause) {
-      return new Failure(String.valueOf(cause.getMessage()), cause instanceof AssertionError);
+    public OperationFailure failure(Throwable cause) {
+      return new OperationFailure(
+          String.valueOf(cause.getMessage()), cause instanceof AssertionError);
     }
   }
 
   private final FakeClock clock = new FakeClock();
   private final LoadRecorder recorder = new LoadRecorder(clock);
-  private final Target target = new StubTarget();
+  private final LoadTarget target = new StubTarget();
 
   private boolean complete(
       OperationKind kind, @Nullable Object response, @Nullable Throwable thrown) {

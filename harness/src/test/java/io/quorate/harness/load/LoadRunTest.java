@@ -20,13 +20,14 @@ class LoadRunTest {
   private final FakeClock clock = new FakeClock();
   private final SlowStore store = new SlowStore(clock);
   private final CountDownLatch interruption = new CountDownLatch(1);
-  private final List<SecondSample> samples = new ArrayList<>();
+  private final List<PerSecondSample> samples = new ArrayList<>();
 
-  private Report run(int warmUp, int seconds, double readShare) throws InterruptedException {
-    var plan = new LoadPlan(new Keys("bench/", 10), 8, readShare, 1);
+  private LoadReport run(int warmUp, int seconds, double readShare) throws InterruptedException {
+    var plan = new LoadPlan(new KeySpace("bench/", 10), 8, readShare, 1);
     var recorder = new LoadRecorder(clock);
     var loop =
-        new ClosedLoop(plan, List.of(store), 2, recorder, clock, task -> clock.schedule(50, task));
+        new ClosedLoopGenerator(
+            plan, List.of(store), 2, recorder, clock, task -> clock.schedule(50, task));
     var times = new LoadRun.Times(warmUp, seconds, Duration.ofMillis(SlowStore.TIMEOUT_MS));
     return new LoadRun(plan.kinds(), loop, recorder, times, clock).run(interruption, samples::add);
   }
@@ -42,9 +43,10 @@ class LoadRunTest {
     assertEquals(0, report.errors());
     assertEquals(
         List.of(true, true, false, false, false),
-        samples.stream().map(SecondSample::warmUp).toList());
+        samples.stream().map(PerSecondSample::warmUp).toList());
     assertEquals(
-        List.of(20L, 20L, 20L, 20L, 20L), samples.stream().map(SecondSample::operations).toList());
+        List.of(20L, 20L, 20L, 20L, 20L),
+        samples.stream().map(PerSecondSample::operations).toList());
     assertEquals(samples, report.perSecond());
   }
 

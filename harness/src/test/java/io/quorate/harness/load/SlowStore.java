@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
  * A fake store in which each operation takes 100 ms. After a simulated crash, operations fail with
  * a timeout of 5 s. Not thread-safe.
  */
-final class SlowStore implements Target {
+final class SlowStore implements LoadTarget {
   static final long TIMEOUT_MS = 5_000;
 
   private static final long LATENCY_MS = 100;
@@ -64,7 +64,7 @@ final class SlowStore implements Target {
   }
 
   @Override
-  public Failure failure(Throwable cause) {
-    return new Failure("TIMEOUT", true);
+  public OperationFailure failure(Throwable cause) {
+    return new OperationFailure("TIMEOUT", true);
   }
 }

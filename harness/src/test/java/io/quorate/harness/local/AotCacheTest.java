@@ -30,6 +30,6 @@ class AotCacheTest {
     AotCache.writeChecksums(jar, "quorate.aot");
     if (!replaced.equals("nothing"))
       Files.writeString(directory.resolve(replaced), "another build");
-    assertEquals(used, !NodeJvm.aotCache(jar).isEmpty());
+    assertEquals(used, !NodeJvmOptions.aotCache(jar).isEmpty());
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.server.api;
 
-import io.quorate.command.Values;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Operation;
@@ -77,9 +77,9 @@ public interface WriteApi {
   }
 
   private static int metadataValues(PutDocuments put, DeleteDocuments delete) {
-    int values = Values.count(delete.getFilter());
+    int values = MetadataValueOrder.count(delete.getFilter());
     for (Document document : put.getDocumentsList()) {
-      values += Values.count(document.getMetadata());
+      values += MetadataValueOrder.count(document.getMetadata());
     }
     return values;
   }

@@ -2,10 +2,10 @@ package io.quorate.server.cluster;
 
 import io.quorate.command.Command.RegisterNode;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.NodeRegistry;
+import io.quorate.server.raft.ratis.PeerAddressRegistry;
 import io.quorate.server.storage.state.LocalState;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +36,7 @@ public final class MemberCache {
       long index, Set<String> voters, Set<String> witnesses, Set<String> learners) {}
 
   private final LocalState state;
-  private final NodeRegistry registry;
+  private final PeerAddressRegistry registry;
   private volatile Snapshot snapshot = new Snapshot(-1, Set.of(), Set.of(), Set.of());
   private final Set<String> proposedWithData = ConcurrentHashMap.newKeySet();
 
@@ -45,7 +45,7 @@ public final class MemberCache {
    *
    * @param registry the address registry, which every refresh also updates
    */
-  public MemberCache(LocalState state, NodeRegistry registry) {
+  public MemberCache(LocalState state, PeerAddressRegistry registry) {
     this.state = state;
     this.registry = registry;
   }
@@ -96,7 +96,7 @@ public final class MemberCache {
     if (state.query(Engine::nodesIndex).orElse(snapshot.index) == snapshot.index) {
       return;
     }
-    try (View view = state.view()) {
+    try (StateView view = state.view()) {
       List<RegisterNode> nodes = view.nodes();
       registry.update(nodes.stream().map(MemberCache::address).toList());
       snapshot =

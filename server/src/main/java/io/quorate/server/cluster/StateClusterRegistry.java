@@ -2,7 +2,7 @@ package io.quorate.server.cluster;
 
 import io.quorate.command.Command.RecordElection;
 import io.quorate.command.Command.RegisterNode;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.api.RequestException;
 import io.quorate.store.StateReplacedException;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /** A {@link ClusterRegistry} that reads from the local state machine. */
 public final class StateClusterRegistry implements ClusterRegistry {
-  private final Supplier<View> views;
+  private final Supplier<StateView> views;
 
   /**
    * Creates a registry that opens a new view for every read.
@@ -21,13 +21,13 @@ public final class StateClusterRegistry implements ClusterRegistry {
    * @param views supplies a view of the current local state, or throws {@code RequestException} if
    *     the state is unavailable
    */
-  public StateClusterRegistry(Supplier<View> views) {
+  public StateClusterRegistry(Supplier<StateView> views) {
     this.views = views;
   }
 
   @Override
   public Map<String, RegisterNode> nodes() {
-    return read(View::nodes).stream()
+    return read(StateView::nodes).stream()
         .collect(Collectors.toMap(RegisterNode::id, Function.identity()));
   }
 
@@ -45,8 +45,8 @@ public final class StateClusterRegistry implements ClusterRegistry {
    * Runs a query against a new read view of the local state. If a full sync (a copy from another
    * node) replaces the state during the query, the query fails with {@code UNAVAILABLE}.
    */
-  private <T> T read(Function<View, T> query) {
-    try (View view = views.get()) {
+  private <T> T read(Function<StateView, T> query) {
+    try (StateView view = views.get()) {
       return query.apply(view);
     } catch (StateReplacedException e) {
       throw RequestException.unavailable("this node's state was just replaced; try again");

@@ -15,7 +15,8 @@
  *
  * <p>The membership, election and status code imports neither Ratis nor gRPC. It accesses Raft
  * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code HelloClient},
- * {@code StatusProbe}, {@code IntentPublisher} and {@link io.quorate.server.cluster.RemoteCluster}.
+ * {@code StatusProbe}, {@code StepDownAnnouncer} and {@link
+ * io.quorate.server.cluster.PeerAdminClient}.
  *
  * <p>Requests and background tasks are written as blocking code on virtual threads. They are rare,
  * and a sequential "check, change, wait" is easier to follow than callbacks. Every wait has a

@@ -21,6 +21,6 @@ record Address(String host, int port) {
 
   @Override
   public String toString() {
-    return Hosts.address(host, port);
+    return HostNames.address(host, port);
   }
 }

@@ -57,9 +57,9 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     return config.state().memtable()
         + config.state().blockCache()
         + config.state().recordCache()
-        + Tuning.of(config.preset()).logCacheBytes()
+        + TuningConstants.of(config.preset()).logCacheBytes()
         + config.proposals().maxQueueBytes()
-        + Tuning.TRANSFER_MEMORY_BYTES;
+        + TuningConstants.TRANSFER_MEMORY_BYTES;
   }
 
   String text() {
@@ -74,13 +74,13 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     """
         .formatted(
             config.replication().hasPrimary() ? replicas() : detection(),
-            Units.print(config.disk().stallTimeout()),
+            UnitParser.print(config.disk().stallTimeout()),
             config.replication().hasPrimary() ? failuresWithPrimary() : failures(),
-            Units.print(config.raft().logRetentionBytes()),
-            Units.print(config.raft().logRetentionTime()),
-            Units.print(writeBytesPerSecond),
+            UnitParser.print(config.raft().logRetentionBytes()),
+            UnitParser.print(config.raft().logRetentionTime()),
+            UnitParser.print(writeBytesPerSecond),
             rounded(maxOutageCoveredByLog()),
-            Units.print(memoryBytes()));
+            UnitParser.print(memoryBytes()));
   }
 
   private String detection() {
@@ -89,9 +89,9 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
                steps down after %s. %s\
     """
         .formatted(
-            Units.print(minDetectionTime()),
-            Units.print(maxDetectionTime()),
-            Units.print(config.raft().electionTimeoutMax()),
+            UnitParser.print(minDetectionTime()),
+            UnitParser.print(maxDetectionTime()),
+            UnitParser.print(config.raft().electionTimeoutMax()),
             config.election().fastFailover()
                 ? "A crashed leader process is detected as soon as its sockets close."
                 : "election.fast_failover is off.");
@@ -104,9 +104,9 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
                behind. It is reported as disconnected after %s without a response.\
     """
         .formatted(
-            Units.print(replication.lagThreshold()),
-            Units.print(replication.maxLag()),
-            Units.print(replication.replicaTimeout()));
+            UnitParser.print(replication.lagThreshold()),
+            UnitParser.print(replication.maxLag()),
+            UnitParser.print(replication.replicaTimeout()));
   }
 
   private String failuresWithPrimary() {

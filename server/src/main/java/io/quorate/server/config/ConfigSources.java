@@ -37,9 +37,11 @@ public final class ConfigSources {
     return environment;
   }
 
-  List<RawValue> flags() {
+  List<RawSettingValue> flags() {
     return overrides.entrySet().stream()
-        .map(set -> new RawValue(set.getKey(), set.getValue(), SettingSource.flag(set.getKey())))
+        .map(
+            set ->
+                new RawSettingValue(set.getKey(), set.getValue(), SettingSource.flag(set.getKey())))
         .toList();
   }
 

@@ -37,13 +37,13 @@ final class ConfigValidator {
   private void checkAddresses() {
     if (areResolved(LISTEN_HOST, INSECURE)
         && !get(INSECURE)
-        && !Hosts.isLoopback(get(LISTEN_HOST))) {
+        && !HostNames.isLoopback(get(LISTEN_HOST))) {
       addProblem(
           LISTEN_HOST,
           "other machines can reach this address, and TLS is not available in this version: listen"
               + " on 127.0.0.1, or allow plaintext with insecure: true (QUORATE_INSECURE=true)");
     }
-    if (areResolved(ADVERTISE_HOST) && Hosts.isWildcard(get(ADVERTISE_HOST))) {
+    if (areResolved(ADVERTISE_HOST) && HostNames.isWildcard(get(ADVERTISE_HOST))) {
       addProblem(
           ADVERTISE_HOST,
           "a wildcard address cannot be connected to: set advertise_host to a name or address that"
@@ -75,7 +75,7 @@ final class ConfigValidator {
     if (self == null) {
       return;
     }
-    String address = Hosts.address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT));
+    String address = HostNames.address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT));
     if (!self.address().equals(address)) {
       addProblem(
           MEMBERS,

@@ -31,17 +31,17 @@ record DataDirectoryInfo(Path path) {
   }
 
   /** Returns the settings that {@link #saveSettings} has saved. */
-  List<RawValue> savedSettings(List<String> problems) {
+  List<RawSettingValue> savedSettings(List<String> problems) {
     return Files.exists(settingsFile())
         ? List.copyOf(YamlFile.read(settingsFile(), problems).values())
         : List.of();
   }
 
   /** Durably saves these settings, replacing any that were saved before. */
-  void saveSettings(Map<String, RawValue> settings) throws IOException {
+  void saveSettings(Map<String, RawSettingValue> settings) throws IOException {
     StringBuilder yaml =
         new StringBuilder("# Saved for the next start by POST /replication/configure\n");
-    for (Map.Entry<String, RawValue> setting : settings.entrySet()) {
+    for (Map.Entry<String, RawSettingValue> setting : settings.entrySet()) {
       // A JSON string is a YAML string.
       String value = JSON.writeValueAsString(setting.getValue().text());
       yaml.append(setting.getKey()).append(": ").append(value).append('\n');

@@ -32,19 +32,19 @@ final class EnvironmentSettings {
    * Returns the settings in the environment. Adds a problem for each unknown {@code QUORATE_}
    * variable.
    */
-  static List<RawValue> read(Map<String, String> environment, List<String> problems) {
+  static List<RawSettingValue> read(Map<String, String> environment, List<String> problems) {
     Map<String, String> names = new HashMap<>();
     Stream.of(
-            GuideAliases.names(),
+            CompatibilityAliases.names(),
             ObsoleteSettings.REASONS.keySet(),
             RenamedSettings.CURRENT_NAMES.keySet())
         .flatMap(Collection::stream)
         .forEach(name -> names.put(Setting.environmentName(name), name));
-    GuideAliases.FIELDS.forEach(
+    CompatibilityAliases.FIELDS.forEach(
         (field, name) -> names.put("REPLICATION_" + field.toUpperCase(Locale.ROOT), name));
     List<String> keys = SettingCatalog.ALL.stream().map(Setting::environmentName).toList();
     SettingCatalog.ALL.forEach(key -> names.put(key.environmentName(), key.name()));
-    List<RawValue> given = new ArrayList<>();
+    List<RawSettingValue> given = new ArrayList<>();
     environment.entrySet().stream()
         .filter(variable -> !isServiceLink(variable.getKey(), variable.getValue()))
         .sorted(Map.Entry.comparingByKey())
@@ -53,7 +53,8 @@ final class EnvironmentSettings {
               String name = variable.getKey();
               String key = names.get(name);
               if (key != null) {
-                given.add(new RawValue(key, variable.getValue(), SettingSource.environment(name)));
+                given.add(
+                    new RawSettingValue(key, variable.getValue(), SettingSource.environment(name)));
               } else if (name.startsWith(Setting.ENVIRONMENT_PREFIX)
                   && !NOT_SETTINGS.contains(name)) {
                 problems.add(

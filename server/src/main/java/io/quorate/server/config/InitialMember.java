@@ -17,7 +17,7 @@ public record InitialMember(String name, String host, int port) {
 
   /** Returns the gRPC address as {@code host:port}. */
   public String address() {
-    return Hosts.address(host, port);
+    return HostNames.address(host, port);
   }
 
   @Override

@@ -232,7 +232,7 @@ public record NodeConfig(
 
   /** Returns whether the node listens only on loopback, so that other machines cannot reach it. */
   public boolean isLocal() {
-    return Hosts.isLoopback(listen.host);
+    return HostNames.isLoopback(listen.host);
   }
 
   /**
@@ -240,25 +240,25 @@ public record NodeConfig(
    * they cannot use.
    */
   public boolean advertisesUnreachableAddress() {
-    return !isLocal() && Hosts.isLoopback(advertiseHost);
+    return !isLocal() && HostNames.isLoopback(advertiseHost);
   }
 
   /** Returns the advertised gRPC address for clients and other nodes, as {@code host:port}. */
   public String grpcAddress() {
-    return Hosts.address(advertiseHost, listen.grpcPort);
+    return HostNames.address(advertiseHost, listen.grpcPort);
   }
 
   /** Returns the address that the gRPC server binds to, as {@code host:port}. */
   public String bindAddress() {
-    return Hosts.address(listen.host, listen.grpcPort);
+    return HostNames.address(listen.host, listen.grpcPort);
   }
 
   public String raftAddress() {
-    return Hosts.address(advertiseHost, listen.raftPort);
+    return HostNames.address(advertiseHost, listen.raftPort);
   }
 
   public String httpAddress() {
-    return Hosts.address(advertiseHost, listen.httpPort);
+    return HostNames.address(advertiseHost, listen.httpPort);
   }
 
   static NodeConfig of(ResolvedSettings settings, ConfigSources sources) {

@@ -2,7 +2,7 @@ package io.quorate.server.config;
 
 /**
  * A consistent set of default timeouts and sizes for one kind of deployment. The values in {@link
- * SettingCatalog} can be overridden; those in {@link Tuning} cannot.
+ * SettingCatalog} can be overridden; those in {@link TuningConstants} cannot.
  */
 public enum Preset {
   /** A single data center, with round-trip times of up to one or two milliseconds. */

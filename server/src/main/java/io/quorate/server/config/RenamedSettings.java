@@ -52,14 +52,14 @@ public final class RenamedSettings {
    * for each, or a problem if the source gives the current key a different value.
    */
   static void translate(
-      Map<String, RawValue> values, List<String> warnings, List<String> problems) {
+      Map<String, RawSettingValue> values, List<String> warnings, List<String> problems) {
     CURRENT_NAMES.forEach(
         (formerKey, key) -> {
-          RawValue former = values.remove(formerKey);
+          RawSettingValue former = values.remove(formerKey);
           if (former == null) {
             return;
           }
-          RawValue current = values.putIfAbsent(key, former);
+          RawSettingValue current = values.putIfAbsent(key, former);
           if (current == null || current.text().strip().equals(former.text().strip())) {
             warnings.add(
                 "%s (%s) has been renamed to %s".formatted(formerKey, former.source(), key));

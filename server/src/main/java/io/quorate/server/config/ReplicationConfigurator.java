@@ -45,19 +45,20 @@ public final class ReplicationConfigurator {
   /**
    * Validates the configuration that the next start would use, and durably saves the settings.
    *
-   * @param json a JSON object with {@code role} and optionally other {@link GuideAliases#FIELDS}
+   * @param json a JSON object with {@code role} and optionally other {@link
+   *     CompatibilityAliases#FIELDS}
    * @throws ConfigException if the settings are invalid; it lists all problems, and nothing is
    *     saved
    * @throws UncheckedIOException if the data directory cannot be written
    */
   public synchronized Reply configure(String json) {
     List<String> problems = new ArrayList<>();
-    List<RawValue> fields = parseFields(json, problems);
+    List<RawSettingValue> fields = parseFields(json, problems);
     throwIfAny(problems);
     ResolvedSettings next = SettingResolver.resolve(config.sources(), fields);
-    Map<String, RawValue> configured = GuideAliases.resolve(fields, problems);
+    Map<String, RawSettingValue> configured = CompatibilityAliases.resolve(fields, problems);
     for (Setting<?> key : SettingCatalog.ALL) {
-      RawValue given = configured.get(key.name());
+      RawSettingValue given = configured.get(key.name());
       if (given != null) {
         checkNotOverridden(key, given.text(), next, problems);
       }
@@ -74,7 +75,7 @@ public final class ReplicationConfigurator {
         "Replication configured successfully. Server restart required.");
   }
 
-  private List<RawValue> parseFields(String json, List<String> problems) {
+  private List<RawSettingValue> parseFields(String json, List<String> problems) {
     JsonNode body;
     try {
       body = JSON.readTree(json);
@@ -92,22 +93,22 @@ public final class ReplicationConfigurator {
       default ->
           problems.add("role: expected \"master\" or \"replica\", found " + body.path("role"));
     }
-    List<RawValue> fields = new ArrayList<>();
+    List<RawSettingValue> fields = new ArrayList<>();
     for (Map.Entry<String, JsonNode> field : body.properties()) {
-      String name = GuideAliases.FIELDS.get(field.getKey());
+      String name = CompatibilityAliases.FIELDS.get(field.getKey());
       boolean isText = STRING_FIELDS.contains(field.getKey());
       if (name == null) {
         problems.add(
             "%s: unknown field; valid fields are %s"
                 .formatted(
                     field.getKey(),
-                    String.join(", ", new TreeSet<>(GuideAliases.FIELDS.keySet()))));
+                    String.join(", ", new TreeSet<>(CompatibilityAliases.FIELDS.keySet()))));
       } else if (isText ? !field.getValue().isTextual() : !field.getValue().isIntegralNumber()) {
         problems.add(
             "%s: expected %s, found %s"
                 .formatted(field.getKey(), isText ? "a string" : "an integer", field.getValue()));
       } else {
-        fields.add(new RawValue(name, field.getValue().asText(), SOURCE));
+        fields.add(new RawSettingValue(name, field.getValue().asText(), SOURCE));
       }
     }
     return fields;

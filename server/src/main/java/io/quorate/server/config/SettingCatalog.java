@@ -80,11 +80,11 @@ final class SettingCatalog {
       byRole(
           "listen.host",
           SettingTypes.HOST,
-          new DefaultValue.Constant<>(Hosts.LOOPBACK),
+          new DefaultValue.Constant<>(HostNames.LOOPBACK),
           new DefaultValue.Derived<>(
               List.of(PRIMARY_ADDRESS),
               PRIMARY_ADDRESS.name(),
-              settings -> Hosts.defaultListenHost(settings.get(PRIMARY_ADDRESS))),
+              settings -> HostNames.defaultListenHost(settings.get(PRIMARY_ADDRESS))),
           "The address on which the gRPC, Raft and HTTP servers listen.");
   static final Setting<Integer> LISTEN_BASE_PORT =
       constant(
@@ -115,7 +115,8 @@ final class SettingCatalog {
               List.of(LISTEN_HOST, PRIMARY_ADDRESS),
               LISTEN_HOST.name(),
               settings ->
-                  Hosts.advertisedHost(settings.get(LISTEN_HOST), settings.get(PRIMARY_ADDRESS))),
+                  HostNames.advertisedHost(
+                      settings.get(LISTEN_HOST), settings.get(PRIMARY_ADDRESS))),
           "The host name or IP address at which clients and other nodes reach this node.");
   static final Setting<Path> NODE_DATA_DIR =
       byRole(

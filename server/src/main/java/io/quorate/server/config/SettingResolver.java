@@ -18,20 +18,20 @@ import java.util.stream.Stream;
  * of stopping at the first.
  */
 final class SettingResolver {
-  private final Map<String, RawValue> flags;
-  private final Map<String, RawValue> environment;
-  private final Map<String, RawValue> file;
-  private final Map<String, RawValue> withoutPrefix;
+  private final Map<String, RawSettingValue> flags;
+  private final Map<String, RawSettingValue> environment;
+  private final Map<String, RawSettingValue> file;
+  private final Map<String, RawSettingValue> withoutPrefix;
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private Map<String, RawValue> configured = Map.of();
+  private Map<String, RawSettingValue> configured = Map.of();
 
   private SettingResolver(ConfigSources sources) {
     Path path = sources.file();
     this.flags = byKey(sources.flags());
     this.environment = environment(sources, true);
     this.file = path == null ? Map.of() : byKey(YamlFile.read(path, problems).values());
-    Map<String, RawValue> others = environment(sources, false);
+    Map<String, RawSettingValue> others = environment(sources, false);
     boolean isPrimaryOrReplica =
         isSet(SettingCatalog.REPLICATION_ROLE) || !isSet(SettingCatalog.MEMBERS);
     this.withoutPrefix = isPrimaryOrReplica ? others : Map.of();
@@ -51,15 +51,16 @@ final class SettingResolver {
    * true, and otherwise from aliases without that prefix, which may be intended for another
    * product.
    */
-  private Map<String, RawValue> environment(ConfigSources sources, boolean prefixed) {
+  private Map<String, RawSettingValue> environment(ConfigSources sources, boolean prefixed) {
     Map<String, String> variables = new HashMap<>(sources.environment());
     variables.keySet().removeIf(name -> name.startsWith(Setting.ENVIRONMENT_PREFIX) != prefixed);
     return byKey(EnvironmentSettings.read(variables, problems));
   }
 
   /** Returns the values of one source by key, with aliases and former names translated. */
-  private Map<String, RawValue> byKey(Collection<RawValue> source) {
-    Map<String, RawValue> values = new LinkedHashMap<>(GuideAliases.resolve(source, problems));
+  private Map<String, RawSettingValue> byKey(Collection<RawSettingValue> source) {
+    Map<String, RawSettingValue> values =
+        new LinkedHashMap<>(CompatibilityAliases.resolve(source, problems));
     RenamedSettings.translate(values, warnings, problems);
     return values;
   }
@@ -80,11 +81,11 @@ final class SettingResolver {
   /**
    * Resolves all settings, using {@code configured} in place of those saved in the data directory.
    */
-  static ResolvedSettings resolve(ConfigSources sources, List<RawValue> configured) {
+  static ResolvedSettings resolve(ConfigSources sources, List<RawSettingValue> configured) {
     return new SettingResolver(sources).settings(dataDirectory -> configured);
   }
 
-  private ResolvedSettings settings(Function<DataDirectoryInfo, List<RawValue>> configured) {
+  private ResolvedSettings settings(Function<DataDirectoryInfo, List<RawSettingValue>> configured) {
     ResolvedSettings others = resolveUpToDataDir();
     if (others.has(SettingCatalog.NODE_DATA_DIR)) {
       addSavedSettings(
@@ -120,13 +121,13 @@ final class SettingResolver {
    * current value, because its default name is derived from a port that the saved settings may
    * change.
    */
-  private void addSavedSettings(ResolvedSettings others, List<RawValue> settings) {
+  private void addSavedSettings(ResolvedSettings others, List<RawSettingValue> settings) {
     if (!settings.isEmpty()) {
       configured = byKey(settings);
       String dataDirKey = SettingCatalog.NODE_DATA_DIR.name();
       configured.put(
           dataDirKey,
-          new RawValue(
+          new RawSettingValue(
               dataDirKey,
               others.print(SettingCatalog.NODE_DATA_DIR),
               others.source(SettingCatalog.NODE_DATA_DIR)));
@@ -135,7 +136,7 @@ final class SettingResolver {
 
   private void checkNames() {
     Set<String> keys = SettingCatalog.ALL.stream().map(Setting::name).collect(Collectors.toSet());
-    for (Map<String, RawValue> layer : layers()) {
+    for (Map<String, RawSettingValue> layer : layers()) {
       layer.forEach(
           (name, given) -> {
             if (ObsoleteSettings.REASONS.containsKey(name)) {
@@ -149,13 +150,13 @@ final class SettingResolver {
     }
   }
 
-  private List<Map<String, RawValue>> layers() {
+  private List<Map<String, RawSettingValue>> layers() {
     return List.of(flags, environment, withoutPrefix, configured, file);
   }
 
   private <T> void resolve(Setting<T> key, ResolvedSettings settings) {
-    for (Map<String, RawValue> layer : layers()) {
-      RawValue given = layer.get(key.name());
+    for (Map<String, RawSettingValue> layer : layers()) {
+      RawSettingValue given = layer.get(key.name());
       if (given != null) {
         parse(key, given, settings);
         settings.markExplicit(key);
@@ -165,7 +166,7 @@ final class SettingResolver {
     applyDefault(key, key.defaultValue(), settings);
   }
 
-  private <T> void parse(Setting<T> key, RawValue given, ResolvedSettings settings) {
+  private <T> void parse(Setting<T> key, RawSettingValue given, ResolvedSettings settings) {
     try {
       settings.put(key, key.type().parse().apply(given.text().strip()), given.source());
     } catch (IllegalArgumentException | ArithmeticException e) {

@@ -22,7 +22,7 @@ final class SettingTypes {
       new SettingType<>("", Function.identity(), Function.identity())
           .where(
               "a host name of letters, digits, '-' and '.', or an IP address, without port",
-              Hosts::isValidHost);
+              HostNames::isValidHost);
 
   /** A secret, whose value is never printed. */
   static final SettingType<String> SECRET =
@@ -105,18 +105,18 @@ final class SettingTypes {
   }
 
   static SettingType<Long> bytes(long min, long max) {
-    return new SettingType<>("", Units::bytes, Units::print)
+    return new SettingType<>("", UnitParser::bytes, UnitParser::print)
         .where(
             "a size from %s to %s such as 64MiB (units B, KiB, MiB, GiB, TiB)"
-                .formatted(Units.print(min), Units.print(max)),
+                .formatted(UnitParser.print(min), UnitParser.print(max)),
             value -> value >= min && value <= max);
   }
 
   static SettingType<Duration> duration(Duration min, Duration max) {
-    return new SettingType<>("", Units::duration, (Duration value) -> Units.print(value))
+    return new SettingType<>("", UnitParser::duration, (Duration value) -> UnitParser.print(value))
         .where(
             "a duration from %s to %s such as 150ms (units ms, s, m, h, d)"
-                .formatted(Units.print(min), Units.print(max)),
+                .formatted(UnitParser.print(min), UnitParser.print(max)),
             value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0);
   }
 

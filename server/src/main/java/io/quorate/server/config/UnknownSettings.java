@@ -1,6 +1,6 @@
 package io.quorate.server.config;
 
-import io.quorate.text.Suggestions;
+import io.quorate.text.SpellingSuggestions;
 import java.util.Collection;
 import java.util.regex.Pattern;
 
@@ -15,6 +15,8 @@ final class UnknownSettings {
     if (TLS.matcher(name).find()) {
       return "; TLS is not supported yet";
     }
-    return Suggestions.closest(name, known).map(near -> "; did you mean " + near + "?").orElse("");
+    return SpellingSuggestions.closest(name, known)
+        .map(near -> "; did you mean " + near + "?")
+        .orElse("");
   }
 }

@@ -31,7 +31,7 @@ final class YamlFile {
   private final Path path;
   private final YAMLParser parser;
   private final List<String> problems;
-  private final Map<String, RawValue> values = new LinkedHashMap<>();
+  private final Map<String, RawSettingValue> values = new LinkedHashMap<>();
 
   private YamlFile(Path path, YAMLParser parser, List<String> problems) {
     this.path = path;
@@ -39,7 +39,7 @@ final class YamlFile {
     this.problems = problems;
   }
 
-  static Map<String, RawValue> read(Path path, List<String> problems) {
+  static Map<String, RawSettingValue> read(Path path, List<String> problems) {
     try (YAMLParser parser = YAML.createParser(Files.newBufferedReader(path))) {
       YamlFile file = new YamlFile(path, parser, problems);
       file.readDocument();
@@ -127,7 +127,7 @@ final class YamlFile {
 
   /** Adds a value. A key that appears in both nested and dotted form is reported as a duplicate. */
   private void put(String key, String text, SettingSource source) {
-    RawValue earlier = values.putIfAbsent(key, new RawValue(key, text, source));
+    RawSettingValue earlier = values.putIfAbsent(key, new RawSettingValue(key, text, source));
     if (earlier != null) {
       problems.add(key + ": given twice, at " + earlier.source() + " and " + source);
     }

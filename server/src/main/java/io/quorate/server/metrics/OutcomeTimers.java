@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import java.time.Duration;
 import java.util.Locale;
@@ -89,7 +89,7 @@ final class OutcomeTimers {
   }
 
   private static String outcome(Throwable failure) {
-    return switch (Causes.of(failure)) {
+    return switch (ExceptionCauses.of(failure)) {
       case RequestException request -> name(request.error().getCode());
       default -> "internal";
     };

@@ -5,7 +5,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
-import io.quorate.server.node.group.GroupParticipant;
+import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.transport.grpc.GrpcServer;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * is reopened for a later epoch that it cannot enter while running. The gRPC and HTTP ports stay
  * open in the meantime and report what the node is waiting for.
  */
-final class GroupLifecycle implements GroupParticipant.Lifecycle, AutoCloseable {
+final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoCloseable {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
   private final NodeContext context;

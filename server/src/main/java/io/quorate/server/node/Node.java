@@ -13,16 +13,16 @@ import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.bootstrap.BootstrapState;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.cluster.bootstrap.HelloService;
-import io.quorate.server.cluster.warmup.FailoverWarmup;
+import io.quorate.server.cluster.warmup.FailoverJitWarmup;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
-import io.quorate.server.concurrent.Resources;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
-import io.quorate.server.node.group.GroupParticipant;
+import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.node.group.RaftSettingsFactory;
 import io.quorate.server.node.group.StateRecovery;
@@ -32,9 +32,9 @@ import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
-import io.quorate.server.storage.disk.DiskGuard;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
@@ -70,7 +70,7 @@ public final class Node implements AutoCloseable {
 
   private final NodeConfig config;
   private final UnaryOperator<KvApi> kvDecorator;
-  private final Resources resources = new Resources();
+  private final CloseableStack resources = new CloseableStack();
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final NodeProfile profile;
   private final DataDirectory directory;
@@ -80,7 +80,7 @@ public final class Node implements AutoCloseable {
   private final GrpcHelloClient helloClient;
   private final GroupManager groups = new GroupManager();
   private final CheckpointServer checkpoints;
-  private final DiskGuard disk;
+  private final DiskSpaceMonitor disk;
   private final StatusMapper errors;
   private final GrpcServer grpc;
   private final HttpServer http;
@@ -88,7 +88,7 @@ public final class Node implements AutoCloseable {
   private final ServingState serving;
   private final NodeAdmin admin;
   private final BackupScheduler backups;
-  private volatile @Nullable FailoverWarmup warmUp;
+  private volatile @Nullable FailoverJitWarmup warmUp;
 
   @GuardedBy("this")
   private boolean stopped;
@@ -122,7 +122,7 @@ public final class Node implements AutoCloseable {
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
       this.serving = new ServingState(profile, directory, bootstrap);
       Path dataDir = config.node().dataDir();
-      this.disk = resources.add(new DiskGuard(dataDir, diskConfig(config), Node::logSpace));
+      this.disk = resources.add(new DiskSpaceMonitor(dataDir, diskConfig(config), Node::logSpace));
       this.checkpoints =
           resources.add(
               new CheckpointServer(dataDir, groups::checkpoints, TransferConfig.of(config)));
@@ -245,7 +245,7 @@ public final class Node implements AutoCloseable {
                     .ifPresent(this::haltPersistently)));
     resources.add(backups).start();
     if (config.election().warmUp()) {
-      warmUp = resources.add(FailoverWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
+      warmUp = resources.add(FailoverJitWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
     }
   }
 
@@ -274,7 +274,7 @@ public final class Node implements AutoCloseable {
         new GroupLifecycle(context, groups, grpc, http, nodes, errors, kvDecorator, admin);
     // Close the epoch watcher after the groups, because its thread may be blocked waiting for a
     // group to open.
-    Resources watcherResources = resources.add(new Resources());
+    CloseableStack watcherResources = resources.add(new CloseableStack());
     resources.add(groups);
     resources.add(lifecycle);
     serving.track(lifecycle);
@@ -286,7 +286,7 @@ public final class Node implements AutoCloseable {
             errors));
     EpochWatcher watcher =
         admin.enterLatestEpoch(
-            new GroupParticipant(config, directory, groups, lifecycle),
+            new GroupPromotionParticipant(config, directory, groups, lifecycle),
             new PromotionClient(channels),
             bootstrap,
             this::haltPersistently);
@@ -407,7 +407,7 @@ public final class Node implements AutoCloseable {
     }
     stopped = true;
     fatalErrors.close();
-    FailoverWarmup runningWarmUp = warmUp;
+    FailoverJitWarmup runningWarmUp = warmUp;
     if (runningWarmUp != null) {
       runningWarmUp.cancel();
     }

@@ -15,8 +15,8 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.election.LeadershipHooks;
-import io.quorate.server.concurrent.Resources;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.concurrent.BlockingWaits;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationConfigurator;
 import io.quorate.server.node.group.Group;
@@ -61,7 +61,7 @@ final class NodeAdmin {
       NodeProfile profile,
       DataDirectory directory,
       ServingState serving,
-      Resources resources) {
+      CloseableStack resources) {
     this.profile = profile;
     this.directory = directory;
     this.serving = serving;
@@ -141,7 +141,7 @@ final class NodeAdmin {
     if (!request.getMode().isEmpty()) {
       // After a change of replication mode, the leader is ready before all the replicas that the
       // new mode requires have entered the new epoch, so wait for them too.
-      Waits.until(
+      BlockingWaits.until(
           () ->
               serving
                   .member()

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.internal.v1.GroupDescription;
 import io.quorate.proto.internal.v1.Peer;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +25,7 @@ public record GroupSpec(
     long epoch,
     List<Member> peers,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory lineage) {
-  private static final long TERMS_PER_RANGE = Terms.PER_RANGE;
+  private static final long TERMS_PER_RANGE = TermFormat.PER_RANGE;
   private static final int RANGES_PER_EPOCH = (int) (TermHistory.TERMS_PER_EPOCH / TERMS_PER_RANGE);
 
   public GroupSpec {

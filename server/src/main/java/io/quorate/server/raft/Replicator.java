@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The complete interface to a Raft group, for components that monitor or change its membership. */
-public interface Replicator extends Consensus, ReplicationProgress, Reconfigurable {
+public interface Replicator extends Consensus, ReplicationProgress, MembershipControl {
   /**
    * How long a peer may go without responding before it is considered unresponsive. The minimum
    * election timeout is used instead if it is longer.

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Bytes;
 import io.quorate.command.KvOperation;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
@@ -119,7 +119,7 @@ class BackupStoreTest {
         assertEquals(2, directory.enteredGroup().orElseThrow().voters().size());
         try (Engine engine =
                 Engine.open(directory.groupDirectory(group).state(), StoreOptions.SMALL);
-            View view = engine.view()) {
+            StateView view = engine.view()) {
           assertEquals(backup.index(), engine.applied().index());
           assertEquals(backup.digest(), engine.digest().root());
           assertTrue(view.nodes().isEmpty());

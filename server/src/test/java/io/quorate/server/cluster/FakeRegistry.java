@@ -5,7 +5,7 @@ import io.quorate.command.Command;
 import io.quorate.command.Command.RecordElection;
 import io.quorate.command.Command.RegisterNode;
 import io.quorate.command.Result;
-import io.quorate.server.cluster.membership.Reconfiguration;
+import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.util.Comparator;
@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * An in-memory cluster registry that applies proposals immediately and records them in a list.
  * Proposals fail unless the node is the leader.
  */
-public final class FakeRegistry implements ClusterRegistry, Proposals {
+public final class FakeRegistry implements ClusterRegistry, CommandProposer {
   public final List<Command> log = new CopyOnWriteArrayList<>();
   private final Map<String, RegisterNode> nodes = new ConcurrentHashMap<>();
   private final Set<String> removed = ConcurrentHashMap.newKeySet();
@@ -68,7 +68,7 @@ public final class FakeRegistry implements ClusterRegistry, Proposals {
   public CompletableFuture<AppliedCommand> propose(Command command) {
     return CompletableFuture.supplyAsync(
         () -> {
-          Reconfiguration.requireLeader(replicator);
+          MembershipChanger.requireLeader(replicator);
           log.add(command);
           switch (command) {
             case RegisterNode node -> nodes.put(node.id(), node);

@@ -242,9 +242,10 @@ class NodeConfigTest {
   @EnumSource(Preset.class)
   void everyPresetCanReadTheLargestLogEntry(Preset preset) {
     int largestEntryBytes = 2 << 20; // configurable before 0.2.0
-    assertTrue(Tuning.of(preset).appenderBytes() >= 2L * largestEntryBytes);
-    assertTrue(largestEntryBytes >= Math.max(Tuning.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
-    assertTrue(Tuning.ENTRY_OPERATIONS <= Limits.ENTRY_COMMANDS);
+    assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
+    assertTrue(
+        largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
+    assertTrue(TuningConstants.ENTRY_OPERATIONS <= Limits.ENTRY_COMMANDS);
   }
 
   @Test

@@ -87,7 +87,7 @@ class ReplicationConfigTest {
     assertEquals(Duration.ofSeconds(5), config.replication().heartbeatInterval());
     assertEquals(Duration.ofMillis(50), config.raft().heartbeatInterval());
     assertEquals("0.0.0.0", config.listen().host());
-    assertTrue(!Hosts.isWildcard(config.advertiseHost()), config.advertiseHost());
+    assertTrue(!HostNames.isWildcard(config.advertiseHost()), config.advertiseHost());
     assertEquals(List.of(), config.warnings());
     assertTrue(config.replication().autoFailover());
     assertFalse(config.replication().hasPrimary(), "replicas vote");

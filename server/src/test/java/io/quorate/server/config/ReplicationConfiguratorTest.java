@@ -73,7 +73,8 @@ class ReplicationConfiguratorTest {
         SettingResolver.resolve(
             sources,
             List.of(
-                new RawValue("replication.bind_address", "127.0.0.1:7001", SettingSource.DEFAULT)));
+                new RawSettingValue(
+                    "replication.bind_address", "127.0.0.1:7001", SettingSource.DEFAULT)));
     assertEquals(7001, next.get(SettingCatalog.LISTEN_GRPC_PORT));
     assertEquals(config.node().dataDir(), next.get(SettingCatalog.NODE_DATA_DIR));
   }

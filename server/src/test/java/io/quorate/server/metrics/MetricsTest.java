@@ -10,7 +10,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
@@ -349,7 +349,7 @@ class MetricsTest {
     }
 
     @Override
-    public View view() {
+    public StateView view() {
       throw new UnsupportedOperationException();
     }
 

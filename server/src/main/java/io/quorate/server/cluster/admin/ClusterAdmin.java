@@ -18,13 +18,13 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.RemoteCluster;
+import io.quorate.server.cluster.PeerAdminClient;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.membership.MembershipAdmin;
 import io.quorate.server.cluster.status.StatusService;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -51,7 +51,7 @@ public final class ClusterAdmin implements ClusterApi {
   private final LeadershipTransfer leadershipTransfer;
   private final DrainState drain;
   private final MembershipAdmin members;
-  private final RemoteCluster remote;
+  private final PeerAdminClient remote;
   private final BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub;
   private final LeaderForwarder forwarder;
 
@@ -62,7 +62,7 @@ public final class ClusterAdmin implements ClusterApi {
       LeadershipTransfer leadershipTransfer,
       DrainState drain,
       MembershipAdmin members,
-      RemoteCluster remote,
+      PeerAdminClient remote,
       BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub) {
     this.replicator = replicator;
     this.status = status;
@@ -186,7 +186,7 @@ public final class ClusterAdmin implements ClusterApi {
         remote::promoteNode);
   }
 
-  /** A {@link RemoteCluster} method that sends a membership request to another node. */
+  /** A {@link PeerAdminClient} method that sends a membership request to another node. */
   private interface RemoteCall {
     CompletableFuture<MembershipReply> call(String address, NodeRequest request, Deadline deadline);
   }
@@ -213,7 +213,7 @@ public final class ClusterAdmin implements ClusterApi {
                 return localCall.apply(deadline);
               }
               leadershipTransfer.stepDown(action, requestedBy, deadline);
-              Waits.until(() -> !replicator.leadership().leader().isEmpty(), deadline);
+              BlockingWaits.until(() -> !replicator.leadership().leader().isEmpty(), deadline);
               return forwarder.forwardTo(
                   forwarder.leaderAddress(),
                   deadline,

@@ -5,8 +5,8 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.membership.Reconfiguration;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.cluster.membership.MembershipChanger;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
@@ -41,13 +41,13 @@ final class LeaderForwarder {
       RequestContext call,
       Supplier<R> localCall,
       Function<String, CompletableFuture<R>> remoteCall) {
-    Waits.until(
+    BlockingWaits.until(
         () -> replicator.leadership().ready() || hasRemoteLeader(), capDeadline(call.deadline()));
     if (replicator.leadership().ready()) {
       return localCall.get();
     }
     if (call.caller().isNode()) {
-      Reconfiguration.requireLeader(replicator);
+      MembershipChanger.requireLeader(replicator);
     }
     String address = leaderAddress();
     try {
@@ -69,7 +69,7 @@ final class LeaderForwarder {
 
   <R> R forwardTo(
       String address, Deadline deadline, Function<String, CompletableFuture<R>> remoteCall) {
-    return Waits.result(
+    return BlockingWaits.result(
         remoteCall.apply(address), deadline, Outcome.UNKNOWN, "the request to " + address);
   }
 

@@ -2,7 +2,7 @@ package io.quorate.server.cluster.election;
 
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.membership.LogDeduplicator;
+import io.quorate.server.cluster.membership.LogMessageDeduplicator;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
@@ -30,7 +30,7 @@ public final class DrainState implements AutoCloseable {
 
   private final Replicator replicator;
   private final LeadershipTransfer leadershipTransfer;
-  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
   private final PeriodicTask task;
   private volatile boolean draining;
 

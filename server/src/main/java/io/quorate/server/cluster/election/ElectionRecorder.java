@@ -11,16 +11,16 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.ClusterRegistry;
-import io.quorate.server.cluster.Proposals;
-import io.quorate.server.cluster.membership.Reconfiguration;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.cluster.CommandProposer;
+import io.quorate.server.cluster.membership.MembershipChanger;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -70,9 +70,9 @@ public final class ElectionRecorder {
 
   private final Replicator replicator;
   private final ClusterRegistry registry;
-  private final Proposals proposals;
-  private final ElectionSignals signals;
-  private final LeadershipIntents intents;
+  private final CommandProposer proposals;
+  private final ElectionObservations signals;
+  private final StepDownAnnouncements intents;
   private final FailureReports failureReports;
   private final InstantSource wallClock;
   private final Executor threads;
@@ -92,9 +92,9 @@ public final class ElectionRecorder {
   public ElectionRecorder(
       Replicator replicator,
       ClusterRegistry registry,
-      Proposals proposals,
-      ElectionSignals signals,
-      LeadershipIntents intents,
+      CommandProposer proposals,
+      ElectionObservations signals,
+      StepDownAnnouncements intents,
       FailureReports failureReports,
       InstantSource wallClock,
       Executor threads) {
@@ -131,7 +131,7 @@ public final class ElectionRecorder {
     CompletableFuture<FailureReport> pendingReport =
         CompletableFuture.supplyAsync(() -> failureReports.collect(knownLeader, term), threads);
     if (!knownLeader.leader().isEmpty() && !knownLeader.leader().equals(replicator.self())) {
-      Waits.until(
+      BlockingWaits.until(
           () -> intents.announcementBefore(knownLeader.term(), term).isPresent(),
           Deadline.after(ANNOUNCEMENT_GRACE));
     }
@@ -143,7 +143,8 @@ public final class ElectionRecorder {
             term,
             wallMs,
             former.equals(knownLeader) ? report : failureReports.collect(former, term));
-    LOG.info("{} became the leader in {}: {}", election.to(), Terms.format(term), election.cause());
+    LOG.info(
+        "{} became the leader in {}: {}", election.to(), TermFormat.format(term), election.cause());
     unrecorded.put(term, election);
     if (unrecorded.size() > MAX_AMENDABLE) {
       unrecorded.pollFirstEntry();
@@ -168,7 +169,7 @@ public final class ElectionRecorder {
   }
 
   private void commitWithRetries(RecordElection election, long term, Deadline deadline) {
-    Waits.until(() -> tryCommit(election) || !isStillLeading(term), deadline);
+    BlockingWaits.until(() -> tryCommit(election) || !isStillLeading(term), deadline);
   }
 
   /**
@@ -178,10 +179,11 @@ public final class ElectionRecorder {
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
       List<RecordElection> all = registry.elections(MAX_LISTED);
-      String before = ElectionAmendment.leaderBefore(all, election.term());
-      ElectionAmendment.next(all, election.term())
+      String before = ElectionRecordUpdate.leaderBefore(all, election.term());
+      ElectionRecordUpdate.next(all, election.term())
           .filter(next -> !next.from().equals(election.to()) && next.from().equals(before))
-          .ifPresent(next -> tryCommit(ElectionAmendment.withPreviousLeader(next, election.to())));
+          .ifPresent(
+              next -> tryCommit(ElectionRecordUpdate.withPreviousLeader(next, election.to())));
     }
   }
 
@@ -227,7 +229,7 @@ public final class ElectionRecorder {
   private RecordElection describeUnrecorded(LeaderTerm led, List<RecordElection> recorded) {
     // The exact time is unknown, so use the time of the next election as an upper bound.
     long wallMs =
-        ElectionAmendment.next(recorded, led.term())
+        ElectionRecordUpdate.next(recorded, led.term())
             .map(RecordElection::wallMs)
             .orElse(electedAtMs == 0 ? wallClock.millis() : electedAtMs);
     LeaderTerm former = signals.leaderBefore(led.term());
@@ -300,7 +302,7 @@ public final class ElectionRecorder {
    * no previous leader is known because all nodes have restarted.
    */
   private String lastRecorded(long beforeTerm) {
-    return ElectionAmendment.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
+    return ElectionRecordUpdate.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
   }
 
   /**
@@ -321,23 +323,23 @@ public final class ElectionRecorder {
   }
 
   private void amendNow(FormerLeader leader) {
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     leader.getUnrecordedList().stream().map(ClusterCodec::decode).forEach(this::recordForWinner);
     leader
         .getTermLeadersList()
         .forEach(led -> signals.addReportedLeader(new LeaderTerm(led.getTerm(), led.getNodeId())));
     recordMissed(replicator.leadership().term(), Deadline.after(Deadline.DEFAULT));
     RecordElection election =
-        ElectionAmendment.electionReplacing(registry.elections(MAX_AMENDABLE), leader)
+        ElectionRecordUpdate.electionReplacing(registry.elections(MAX_AMENDABLE), leader)
             .orElseThrow(
                 () -> RequestException.unavailable("the leader change has not been recorded yet"));
     if (election.details().reported()
         || !election.from().equals(replicator.membership().nameOf(leader.getNodeId()))) {
       return;
     }
-    RecordElection amended = ElectionAmendment.of(election, leader);
-    LOG.info("cause of the election in {}: {}", Terms.format(amended.term()), amended.cause());
-    Waits.result(
+    RecordElection amended = ElectionRecordUpdate.of(election, leader);
+    LOG.info("cause of the election in {}: {}", TermFormat.format(amended.term()), amended.cause());
+    BlockingWaits.result(
         proposals.propose(amended),
         Deadline.after(Deadline.DEFAULT),
         Outcome.UNKNOWN,
@@ -363,7 +365,7 @@ public final class ElectionRecorder {
 
   private boolean tryCommit(RecordElection election) {
     try {
-      Waits.result(
+      BlockingWaits.result(
           proposals.propose(election),
           Deadline.after(Deadline.DEFAULT),
           Outcome.UNKNOWN,
@@ -394,7 +396,7 @@ public final class ElectionRecorder {
    * @param limit at most 1000; 0 means 20
    */
   public ElectionList elections(int limit) {
-    Waits.until(this::isCurrentTermRecorded, Deadline.after(RECORD_TIMEOUT));
+    BlockingWaits.until(this::isCurrentTermRecorded, Deadline.after(RECORD_TIMEOUT));
     int count = limit <= 0 ? DEFAULT_LISTED : Math.min(limit, MAX_LISTED);
     ElectionList.Builder list = ElectionList.newBuilder();
     for (RecordElection election : registry.elections(count)) {

@@ -8,7 +8,7 @@ import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +34,7 @@ public final class FormerLeaderReporter {
   }
 
   private final Replicator replicator;
-  private final ElectionSignals signals;
+  private final ElectionObservations signals;
   private final ElectionRecorder elections;
   private final BooleanSupplier recovered;
   private final Sender sender;
@@ -53,7 +53,7 @@ public final class FormerLeaderReporter {
    */
   public FormerLeaderReporter(
       Replicator replicator,
-      ElectionSignals signals,
+      ElectionObservations signals,
       ElectionRecorder elections,
       BooleanSupplier recovered,
       Sender sender,
@@ -92,7 +92,7 @@ public final class FormerLeaderReporter {
               stall ->
                   LOG.info(
                       "this node was the leader in {} and {}",
-                      Terms.format(ledTerm),
+                      TermFormat.format(ledTerm),
                       stall.cause()));
       reportingTerm = ledTerm;
       firstAttemptNanos = nanoTime.getAsLong();

@@ -6,8 +6,8 @@ import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.membership.Reconfiguration;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.cluster.membership.MembershipChanger;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -32,10 +32,10 @@ public final class LeadershipTransfer {
 
   private final Replicator replicator;
   private final TransferTargets targets;
-  private final IntentPublisher intentPublisher;
+  private final StepDownAnnouncer intentPublisher;
 
   public LeadershipTransfer(
-      Replicator replicator, TransferTargets targets, IntentPublisher intentPublisher) {
+      Replicator replicator, TransferTargets targets, StepDownAnnouncer intentPublisher) {
     this.replicator = replicator;
     this.targets = targets;
     this.intentPublisher = intentPublisher;
@@ -72,7 +72,7 @@ public final class LeadershipTransfer {
    *     or {@code NOT_LEADER}
    */
   public LeaderChange stepDown(String trigger, String requestedBy, Deadline deadline) {
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     TransferTargets.Candidates choice = targets.rank();
     if (choice.eligible().isEmpty()) {
       throw RequestException.refused(
@@ -113,7 +113,7 @@ public final class LeadershipTransfer {
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     targets
         .ineligibilityReason(target)
         .ifPresent(
@@ -136,7 +136,7 @@ public final class LeadershipTransfer {
     Duration remaining = deadline.remaining();
     Duration timeout = remaining.compareTo(MAX_TRANSFER_TIME) < 0 ? remaining : MAX_TRANSFER_TIME;
     try {
-      Waits.result(
+      BlockingWaits.result(
           replicator.transferLeadership(target.id(), timeout), deadline, Outcome.UNKNOWN, action);
     } catch (RequestException e) {
       // If a voter other than the target won the election, continue and report the actual winner.
@@ -146,14 +146,14 @@ public final class LeadershipTransfer {
         throw e;
       }
     }
-    if (!Waits.until(
+    if (!BlockingWaits.until(
         () -> replicator.leadership().term() > before.term() && hasLeader(), deadline)) {
       throw RequestException.timeout(
           Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
     String leader = replicator.leadership().leader();
     // The transfer is complete. Wait (best effort) so that the caller finds a serving cluster.
-    Waits.until(() -> targets.isServing(leader), deadline);
+    BlockingWaits.until(() -> targets.isServing(leader), deadline);
     return LeaderChange.newBuilder()
         .setLeader(membership.nameOf(leader))
         .setPrevious(membership.nameOf(replicator.self()))

@@ -1,7 +1,7 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.server.cluster.stall.DiskStalls;
+import io.quorate.server.cluster.stall.DiskStallHistory;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.storage.disk.DiskHealth;
@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * its peers, and it rejoins when the disk recovers. Messages are logged last, because the log file
  * may be on the same disk.
  */
-public record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublisher publisher)
+public record SelfFencing(
+    RatisGroup replicator, DiskStallHistory stalls, StepDownAnnouncer publisher)
     implements DiskWatchdog.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(SelfFencing.class);
 
@@ -42,7 +43,7 @@ public record SelfFencing(RatisGroup replicator, DiskStalls stalls, IntentPublis
    * election immediately. Does nothing on a follower.
    */
   public static void resign(
-      RatisGroup replicator, IntentPublisher publisher, String trigger, String reason) {
+      RatisGroup replicator, StepDownAnnouncer publisher, String trigger, String reason) {
     Leadership leadership = replicator.leadership();
     if (leadership.isLeader()) {
       publisher.announce(

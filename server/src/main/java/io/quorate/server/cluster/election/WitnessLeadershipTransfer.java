@@ -32,7 +32,7 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
 
   private final Replicator replicator;
   private final Predicate<String> isWitness;
-  private final IntentPublisher publisher;
+  private final StepDownAnnouncer publisher;
   private final PeriodicTask thread;
   private long loggedTerm = -1; // accessed only by the polling thread
 
@@ -42,7 +42,7 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
    * @param isWitness tests whether a member is also a witness
    */
   public WitnessLeadershipTransfer(
-      Replicator replicator, Predicate<String> isWitness, IntentPublisher publisher) {
+      Replicator replicator, Predicate<String> isWitness, StepDownAnnouncer publisher) {
     this.replicator = replicator;
     this.isWitness = isWitness;
     this.publisher = publisher;

@@ -3,8 +3,8 @@
  * change.
  *
  * <p>The leader announces a transfer to all members before it begins ({@link
- * io.quorate.server.cluster.election.IntentPublisher}), so that the next leader can distinguish it
- * from a failure. The announcement is best effort: if it is lost, the change is recorded as a
+ * io.quorate.server.cluster.election.StepDownAnnouncer}), so that the next leader can distinguish
+ * it from a failure. The announcement is best effort: if it is lost, the change is recorded as a
  * timeout, and nothing else is affected.
  *
  * <p>The new leader measures all durations with its own clock. {@code detected_ms} runs from its

@@ -80,7 +80,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
 
   // Accessed only by the events thread.
   private final SuspicionTracker suspicions = new SuspicionTracker();
-  private final FailoverDamper damper = new FailoverDamper();
+  private final FailoverRateLimiter damper = new FailoverRateLimiter();
   private FirstDetection firstDetection = new FirstDetection("", 0, false);
 
   /**
@@ -233,7 +233,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
         .map(PeerAddress::id)
         .filter(id -> !id.equals(peer) && !id.equals(replicator.self()))
         .forEach(id -> connections.sendNotification(id, frame));
-    recordSuspicion(new Suspicion(replicator.self(), peer, now.term(), last, priority, resigned));
+    recordSuspicion(
+        new LeaderSuspicion(replicator.self(), peer, now.term(), last, priority, resigned));
     evaluate(peer, now.term());
   }
 
@@ -242,7 +243,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     submit(
         () -> {
           recordSuspicion(
-              new Suspicion(
+              new LeaderSuspicion(
                   from,
                   report.getLeader(),
                   report.getTerm(),
@@ -257,7 +258,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
         });
   }
 
-  private void recordSuspicion(Suspicion suspicion) {
+  private void recordSuspicion(LeaderSuspicion suspicion) {
     suspicions.add(suspicion, System.nanoTime());
     if (!suspicion.resigned()) {
       suspicionLog.addObserver(suspicion.leader(), suspicion.term(), suspicion.from());

@@ -21,17 +21,17 @@ final class SuspicionTracker {
    */
   static final Duration REPORT_TTL = Duration.ofMillis(500);
 
-  private static final Comparator<Suspicion> BEST_CANDIDATE_FIRST =
-      Comparator.comparing(Suspicion::last)
+  private static final Comparator<LeaderSuspicion> BEST_CANDIDATE_FIRST =
+      Comparator.comparing(LeaderSuspicion::last)
           .reversed()
-          .thenComparingInt(Suspicion::priority)
-          .thenComparing(Suspicion::from, Comparator.reverseOrder());
+          .thenComparingInt(LeaderSuspicion::priority)
+          .thenComparing(LeaderSuspicion::from, Comparator.reverseOrder());
 
-  private record Received(Suspicion suspicion, long nanos) {}
+  private record Received(LeaderSuspicion suspicion, long nanos) {}
 
   private final Map<String, Received> latestByVoter = new HashMap<>();
 
-  void add(Suspicion suspicion, long nowNanos) {
+  void add(LeaderSuspicion suspicion, long nowNanos) {
     latestByVoter.put(suspicion.from(), new Received(suspicion, nowNanos));
   }
 
@@ -49,15 +49,16 @@ final class SuspicionTracker {
    * a majority. During a membership change, they must be a majority of both configurations.
    */
   OptionalInt rank(String self, String leader, long term, Membership membership, long nowNanos) {
-    List<Suspicion> suspicions = ofVoters(leader, term, membership, nowNanos);
-    Set<String> reporters = suspicions.stream().map(Suspicion::from).collect(Collectors.toSet());
+    List<LeaderSuspicion> suspicions = ofVoters(leader, term, membership, nowNanos);
+    Set<String> reporters =
+        suspicions.stream().map(LeaderSuspicion::from).collect(Collectors.toSet());
     if (!membership.isMajority(reporters) || !reporters.contains(self)) {
       return OptionalInt.empty();
     }
     return OptionalInt.of(
         suspicions.stream()
             .sorted(BEST_CANDIDATE_FIRST)
-            .map(Suspicion::from)
+            .map(LeaderSuspicion::from)
             .toList()
             .indexOf(self));
   }
@@ -67,14 +68,15 @@ final class SuspicionTracker {
     return ofVoters(leader, term, membership, nowNanos).size();
   }
 
-  private List<Suspicion> ofVoters(String leader, long term, Membership membership, long nowNanos) {
+  private List<LeaderSuspicion> ofVoters(
+      String leader, long term, Membership membership, long nowNanos) {
     Set<String> voters = membership.allVoters().collect(Collectors.toSet());
     return of(leader, term, nowNanos).stream()
         .filter(suspicion -> voters.contains(suspicion.from()))
         .toList();
   }
 
-  private List<Suspicion> of(String leader, long term, long nowNanos) {
+  private List<LeaderSuspicion> of(String leader, long term, long nowNanos) {
     return latestByVoter.values().stream()
         .filter(received -> nowNanos - received.nanos <= REPORT_TTL.toNanos())
         .map(Received::suspicion)

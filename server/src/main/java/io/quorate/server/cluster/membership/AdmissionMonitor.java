@@ -42,7 +42,7 @@ public final class AdmissionMonitor implements AutoCloseable {
   private final HelloClient client;
   private final Supplier<Identity> self;
   private final Thread thread = NodeThreads.virtual().name("admission").unstarted(this::run);
-  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
   private final Consumer<String> removalListener;
   private boolean stopped; // accessed only by the monitor thread
 

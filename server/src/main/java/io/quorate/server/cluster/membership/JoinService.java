@@ -8,7 +8,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.NodeProfile;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -43,10 +43,10 @@ public final class JoinService {
   private final NodeProfile profile;
   private final Replicator replicator;
   private final PeerHealth health;
-  private final Registration registration;
+  private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
   private final Executor threads;
-  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
   /**
    * The nodes that asked to replace a member with the same name and were told to wait, keyed by
@@ -60,7 +60,7 @@ public final class JoinService {
       NodeProfile profile,
       Replicator replicator,
       PeerHealth health,
-      Registration registration,
+      MemberRegistrar registration,
       MembershipReconciler reconciler,
       Executor threads) {
     this.profile = profile;
@@ -124,7 +124,7 @@ public final class JoinService {
               + peer.getCluster()
               + "\"; correct the cluster or members setting on that node");
     }
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     if (VersionMonitor.supportedVersion(peer) < reconciler.entryVersion()) {
       throw RequestException.refused(
           "the log has entries of version "
@@ -148,7 +148,7 @@ public final class JoinService {
       checkIdentity(peer);
       checkReplacementOrWait(peer);
       reconciler.expect(address);
-      Waits.result(
+      BlockingWaits.result(
           registration.register(peer),
           Deadline.after(REGISTRATION_TIMEOUT),
           Outcome.UNKNOWN,

@@ -1,6 +1,6 @@
 package io.quorate.server.cluster.membership;
 
-import io.quorate.server.cluster.membership.Reconfiguration.Target;
+import io.quorate.server.cluster.membership.MembershipChanger.Target;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import java.util.HashSet;

@@ -7,9 +7,9 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.Proposals;
-import io.quorate.server.cluster.membership.Reconfiguration.Target;
-import io.quorate.server.concurrent.Waits;
+import io.quorate.server.cluster.CommandProposer;
+import io.quorate.server.cluster.membership.MembershipChanger.Target;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -26,19 +26,19 @@ import java.util.stream.Stream;
  */
 public final class MembershipAdmin {
   private final Replicator replicator;
-  private final Reconfiguration reconfiguration;
-  private final Registration registration;
+  private final MembershipChanger reconfiguration;
+  private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
   private final PeerHealth health;
-  private final Proposals proposals;
+  private final CommandProposer proposals;
 
   public MembershipAdmin(
       Replicator replicator,
-      Reconfiguration reconfiguration,
-      Registration registration,
+      MembershipChanger reconfiguration,
+      MemberRegistrar registration,
       MembershipReconciler reconciler,
       PeerHealth health,
-      Proposals proposals) {
+      CommandProposer proposals) {
     this.replicator = replicator;
     this.reconfiguration = reconfiguration;
     this.registration = registration;
@@ -56,7 +56,7 @@ public final class MembershipAdmin {
    */
   public MembershipReply add(String address, String requestedRole, Deadline deadline) {
     long start = System.nanoTime();
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     if (requestedRole.equals("voter")) {
       requireVotingReplicas();
     }
@@ -93,12 +93,12 @@ public final class MembershipAdmin {
       }
       JoinService.checkReplacement(replicator, peer, health);
       reconciler.expect(PeerAddress.of(peer));
-      Waits.result(
+      BlockingWaits.result(
           registration.register(peer, role),
           deadline,
           Outcome.UNKNOWN,
           "registering " + peer.getName());
-      if (!Waits.until(() -> !isNonMember(id), deadline)) {
+      if (!BlockingWaits.until(() -> !isNonMember(id), deadline)) {
         throw RequestException.timeout(
             Outcome.UNKNOWN,
             peer.getName()
@@ -131,7 +131,7 @@ public final class MembershipAdmin {
   /** Promotes a learner to voter as soon as it has caught up. */
   public MembershipReply promote(PeerAddress peer, Deadline deadline) {
     long start = System.nanoTime();
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     requireVotingReplicas();
     setIntendedRole(peer.id(), "voter", deadline);
     var _ = awaitCaughtUp(peer.id(), deadline); // if not, promoteNow reports the reason
@@ -140,7 +140,7 @@ public final class MembershipAdmin {
   }
 
   private boolean awaitCaughtUp(String id, Deadline deadline) {
-    return Waits.until(
+    return BlockingWaits.until(
         () -> isVoter(id) || (health.isCaughtUp(id) && health.hasApplied(id)), deadline);
   }
 
@@ -150,7 +150,7 @@ public final class MembershipAdmin {
    */
   public MembershipReply demote(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     registration.requireNotWitness(peer.id());
     reconfiguration.change(
         "demoting " + peer.name(),
@@ -175,7 +175,7 @@ public final class MembershipAdmin {
    */
   public MembershipReply remove(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
-    Reconfiguration.requireLeader(replicator);
+    MembershipChanger.requireLeader(replicator);
     // If this leader fails midway, the next leader must know that the peer was a member.
     registration.recordMembers(deadline);
     reconfiguration.change(
@@ -192,7 +192,7 @@ public final class MembershipAdmin {
           }
           return Optional.of(target);
         });
-    Waits.result(
+    BlockingWaits.result(
         proposals.propose(new ForgetNode(peer.id(), true)),
         deadline,
         Outcome.UNKNOWN,
@@ -257,7 +257,8 @@ public final class MembershipAdmin {
         .setIntendedRole(id, intended)
         .ifPresent(
             proposal ->
-                Waits.result(proposal, deadline, Outcome.UNKNOWN, "recording the intended role"));
+                BlockingWaits.result(
+                    proposal, deadline, Outcome.UNKNOWN, "recording the intended role"));
   }
 
   private boolean isNonMember(String id) {

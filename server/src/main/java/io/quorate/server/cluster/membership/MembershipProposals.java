@@ -5,11 +5,11 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.Proposals;
+import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,11 +28,11 @@ import org.slf4j.LoggerFactory;
  * that case the command is reported as successful immediately. This class then retries it in the
  * background if it was definitely not applied, and logs a warning if it fails permanently.
  */
-public final class MembershipProposals implements Proposals {
+public final class MembershipProposals implements CommandProposer {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipProposals.class);
   private static final int MAX_ATTEMPTS = 20;
 
-  private final Proposals log;
+  private final CommandProposer log;
   private final BooleanSupplier lacksReplicas;
   private final LongSupplier term;
   private final Executor retries;
@@ -51,7 +51,7 @@ public final class MembershipProposals implements Proposals {
    * @param retries runs a task after the delay between attempts
    */
   public MembershipProposals(
-      Proposals log, BooleanSupplier lacksReplicas, LongSupplier term, Executor retries) {
+      CommandProposer log, BooleanSupplier lacksReplicas, LongSupplier term, Executor retries) {
     this.log = log;
     this.lacksReplicas = lacksReplicas;
     this.term = term;
@@ -94,7 +94,7 @@ public final class MembershipProposals implements Proposals {
       if (!pending.remove(recordKey(command), result) || failure == null) {
         return;
       }
-      Throwable cause = Causes.of(failure);
+      Throwable cause = ExceptionCauses.of(failure);
       boolean notApplied =
           cause instanceof RequestException e && e.error().getOutcome() == Outcome.NOT_APPLIED;
       if (notApplied && sameTerm && attempt < MAX_ATTEMPTS) {
@@ -117,7 +117,8 @@ public final class MembershipProposals implements Proposals {
     return switch (command) {
       case Command.RegisterNode node -> "node " + node.id();
       case Command.ForgetNode node -> "node " + node.id();
-      case Command.RecordElection election -> "the election in " + Terms.format(election.term());
+      case Command.RecordElection election ->
+          "the election in " + TermFormat.format(election.term());
       default -> command.toString();
     };
   }

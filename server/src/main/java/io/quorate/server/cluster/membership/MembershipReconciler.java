@@ -4,13 +4,13 @@ import io.quorate.command.Command.ForgetNode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.EntryVersions;
-import io.quorate.server.cluster.Proposals;
+import io.quorate.server.cluster.CommandProposer;
+import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.membership.LearnerPromotion.Verdict;
-import io.quorate.server.cluster.membership.Reconfiguration.Target;
+import io.quorate.server.cluster.membership.MembershipChanger.Target;
+import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CoalescingSignal;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.Waits;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -46,10 +46,10 @@ public final class MembershipReconciler implements AutoCloseable {
   private record Expected(PeerAddress peer, Deadline until) {}
 
   private final Replicator replicator;
-  private final Reconfiguration reconfiguration;
-  private final Registration registration;
+  private final MembershipChanger reconfiguration;
+  private final MemberRegistrar registration;
   private final PeerHealth health;
-  private final Proposals proposals;
+  private final CommandProposer proposals;
   private final VersionMonitor versionMonitor;
 
   /**
@@ -59,10 +59,10 @@ public final class MembershipReconciler implements AutoCloseable {
   private final Map<String, Expected> expected = new ConcurrentHashMap<>();
 
   private final MemberBackoff backoff;
-  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
   /**
-   * The last term in which {@link Registration#recordIntendedVoters} ran. Accessed only by the
+   * The last term in which {@link MemberRegistrar#recordIntendedVoters} ran. Accessed only by the
    * reconciler thread.
    */
   private long votersRecordedTerm;
@@ -73,21 +73,21 @@ public final class MembershipReconciler implements AutoCloseable {
 
   public MembershipReconciler(
       Replicator replicator,
-      Reconfiguration reconfiguration,
-      Registration registration,
+      MembershipChanger reconfiguration,
+      MemberRegistrar registration,
       PeerHealth health,
-      Proposals proposals,
-      EntryVersions versions) {
+      CommandProposer proposals,
+      LogEntryVersions versions) {
     this(replicator, reconfiguration, registration, health, proposals, versions, System::nanoTime);
   }
 
   MembershipReconciler(
       Replicator replicator,
-      Reconfiguration reconfiguration,
-      Registration registration,
+      MembershipChanger reconfiguration,
+      MemberRegistrar registration,
       PeerHealth health,
-      Proposals proposals,
-      EntryVersions versions,
+      CommandProposer proposals,
+      LogEntryVersions versions,
       LongSupplier nanoTime) {
     this.replicator = replicator;
     this.reconfiguration = reconfiguration;
@@ -342,7 +342,7 @@ public final class MembershipReconciler implements AutoCloseable {
         .filter(entry -> !expected.containsKey(entry.id()))
         .forEach(
             entry ->
-                Waits.result(
+                BlockingWaits.result(
                     proposals.propose(new ForgetNode(entry.id(), !entry.joining())),
                     Deadline.after(Deadline.DEFAULT),
                     Outcome.UNKNOWN,

@@ -3,7 +3,7 @@ package io.quorate.server.cluster.membership;
 import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.Identity;
-import io.quorate.server.cluster.EntryVersions;
+import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.util.Optional;
@@ -19,10 +19,10 @@ final class VersionMonitor {
 
   private final Replicator replicator;
   private final PeerHealth health;
-  private final EntryVersions versions;
-  private final LogDeduplicator logDeduplicator = new LogDeduplicator();
+  private final LogEntryVersions versions;
+  private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
-  VersionMonitor(Replicator replicator, PeerHealth health, EntryVersions versions) {
+  VersionMonitor(Replicator replicator, PeerHealth health, LogEntryVersions versions) {
     this.replicator = replicator;
     this.health = health;
     this.versions = versions;

@@ -1,6 +1,6 @@
 /**
  * Cluster membership changes. They run on the leader, one at a time, through {@link
- * io.quorate.server.cluster.membership.Reconfiguration}.
+ * io.quorate.server.cluster.membership.MembershipChanger}.
  *
  * <p><b>Admission.</b> A new peer sends a join request ({@link
  * io.quorate.server.cluster.membership.JoinService}), receives the group with itself listed as a

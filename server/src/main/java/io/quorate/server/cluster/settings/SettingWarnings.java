@@ -1,6 +1,6 @@
 package io.quorate.server.cluster.settings;
 
-import io.quorate.cluster.Settings;
+import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
@@ -30,7 +30,7 @@ public final class SettingWarnings {
   private final Consensus replicator;
   private final boolean witness;
   private final Supplier<Optional<ReplicationModeStatus>> writeQuorum;
-  private final Supplier<Optional<Settings>> replicated;
+  private final Supplier<Optional<ReplicatedSettings>> replicated;
 
   // Only touched by the thread that calls logChanges().
   private final Set<String> logged = new HashSet<>();
@@ -48,7 +48,7 @@ public final class SettingWarnings {
       Consensus replicator,
       boolean witness,
       Supplier<Optional<ReplicationModeStatus>> writeQuorum,
-      Supplier<Optional<Settings>> replicated) {
+      Supplier<Optional<ReplicatedSettings>> replicated) {
     this.config = config;
     this.replicator = replicator;
     this.witness = witness;
@@ -160,7 +160,7 @@ public final class SettingWarnings {
    * Checks the replicated settings, which come from the leader's configuration; see {@link
    * SettingsPublisher}.
    */
-  private void checkReplicated(Settings effective, List<String> warnings) {
+  private void checkReplicated(ReplicatedSettings effective, List<String> warnings) {
     if (replicator.leadership().isLeader()) {
       return;
     }

@@ -1,8 +1,8 @@
 package io.quorate.server.cluster.settings;
 
-import io.quorate.cluster.Settings;
+import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.command.Command;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
@@ -93,7 +93,7 @@ public final class SettingsPublisher implements AutoCloseable {
       return;
     }
     boolean differs;
-    try (View view = state.view()) {
+    try (StateView view = state.view()) {
       differs = differs(view.settings(), desired);
     }
     if (differs) {
@@ -107,7 +107,7 @@ public final class SettingsPublisher implements AutoCloseable {
     published = desired;
   }
 
-  private static boolean differs(Settings current, Command.Configure desired) {
+  private static boolean differs(ReplicatedSettings current, Command.Configure desired) {
     return current.changeLogOperations() != desired.changeLogOperations()
         || current.changeLogBytes() != desired.changeLogBytes()
         || current.changeLogAgeMs() != desired.changeLogAgeMs()

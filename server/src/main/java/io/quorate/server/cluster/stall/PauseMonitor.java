@@ -26,7 +26,7 @@ public final class PauseMonitor implements AutoCloseable {
   private final LongSupplier gcMillis;
 
   @GuardedBy("this")
-  private final Deque<Pause> pauses = new ArrayDeque<>();
+  private final Deque<ProcessPause> pauses = new ArrayDeque<>();
 
   // Accessed only by the polling thread.
   private long lastNanos;
@@ -62,13 +62,13 @@ public final class PauseMonitor implements AutoCloseable {
     long late = nowNanos - lastNanos - POLL_INTERVAL_NANOS;
     long currentGcMillis = gcMillis.getAsLong();
     if (late >= thresholdNanos) {
-      add(new Pause(new Interval(lastNanos, nowNanos), currentGcMillis - lastGcMillis));
+      add(new ProcessPause(new TimeInterval(lastNanos, nowNanos), currentGcMillis - lastGcMillis));
     }
     lastNanos = nowNanos;
     lastGcMillis = currentGcMillis;
   }
 
-  private synchronized void add(Pause pause) {
+  private synchronized void add(ProcessPause pause) {
     pauses.addLast(pause);
     if (pauses.size() > MAX_PAUSES) {
       pauses.removeFirst();
@@ -76,7 +76,7 @@ public final class PauseMonitor implements AutoCloseable {
   }
 
   /** Returns the most recent process pauses, oldest first. */
-  synchronized List<Pause> pauses() {
+  synchronized List<ProcessPause> pauses() {
     return List.copyOf(pauses);
   }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
  * with a stalled disk deliberately stops sending heartbeats, and a pause looks like a network
  * failure from the inside, so time spent paused does not count as lost connectivity.
  */
-public record StallDiagnosis(PauseMonitor pauses, DiskStalls stalls) {
+public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
   /**
    * Returns the stall that affected this node between the two instants, or empty if none was
    * detected.
@@ -19,13 +19,13 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStalls stalls) {
    *     voters, or 0 if it has not lost contact
    */
   public Optional<Stall> between(long fromNanos, long untilNanos, long noQuorumSinceNanos) {
-    Interval stall = stalls.between(fromNanos, untilNanos);
+    TimeInterval stall = stalls.between(fromNanos, untilNanos);
     if (stall != null) {
       return Optional.of(
           new Stall(
               "disk_stall", "could not write to its disk for %d ms".formatted(ms(stall.nanos()))));
     }
-    Optional<Pause> pause =
+    Optional<ProcessPause> pause =
         pauses.pauses().stream()
             .filter(candidate -> candidate.interval().overlapNanos(fromNanos, untilNanos) > 0)
             .max(Comparator.comparingLong(candidate -> candidate.interval().nanos()));
@@ -51,7 +51,7 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStalls stalls) {
     return Math.max(0, untilNanos - sinceNanos - paused);
   }
 
-  private static Stall of(Pause pause) {
+  private static Stall of(ProcessPause pause) {
     long pausedMs = ms(pause.interval().nanos());
     return pause.gcMillis() * 2 > pausedMs
         ? new Stall(

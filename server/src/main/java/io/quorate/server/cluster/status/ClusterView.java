@@ -8,7 +8,7 @@ import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.UnreachablePrimaryError;
 import io.quorate.status.DerivedStatus;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
@@ -235,7 +235,7 @@ record ClusterView(
       }
       if (hasAppointedPrimary()) {
         return Optional.of(
-            UnreachablePrimary.advice(
+            UnreachablePrimaryError.advice(
                 membership.names(membership.voters()), membership.nameOf(observer)));
       }
       String unavailable =
@@ -481,7 +481,7 @@ record ClusterView(
     leader().stream()
         .flatMap(leader -> leader.getReplicasList().stream())
         .filter(replica -> replica.getNodeId().equals(id))
-        .forEach(replica -> ReplicaFields.merge(replica, merged));
+        .forEach(replica -> ReplicaStatusMapper.merge(replica, merged));
     return merged;
   }
 }

@@ -9,25 +9,25 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.ClusterRegistry;
+import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.NodeProfile;
-import io.quorate.server.cluster.Proposals;
 import io.quorate.server.cluster.StateClusterRegistry;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.FormerLeaderReporter;
-import io.quorate.server.cluster.election.LocalElectionSignals;
+import io.quorate.server.cluster.election.LocalElectionObservations;
 import io.quorate.server.cluster.election.PeerFailureReports;
 import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.membership.AdmissionMonitor;
 import io.quorate.server.cluster.membership.JoinService;
+import io.quorate.server.cluster.membership.MemberRegistrar;
 import io.quorate.server.cluster.membership.MembershipAdmin;
+import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.cluster.membership.MembershipProposals;
 import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.PeerHealth;
-import io.quorate.server.cluster.membership.Reconfiguration;
-import io.quorate.server.cluster.membership.Registration;
-import io.quorate.server.cluster.stall.DiskStalls;
+import io.quorate.server.cluster.stall.DiskStallHistory;
 import io.quorate.server.cluster.stall.PauseMonitor;
 import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.cluster.status.LocalStatus;
@@ -38,7 +38,7 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.disk.DiskWatchdog;
-import io.quorate.server.transport.peer.RemoteClusterClient;
+import io.quorate.server.transport.peer.GrpcPeerAdminClient;
 import io.quorate.server.transport.peer.StatusClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,10 +61,10 @@ final class ClusterManager implements AutoCloseable {
   private final GroupCore core;
   private final RatisGroup replicator;
   private final GroupLeadership leadership;
-  private final DiskStalls stalls = new DiskStalls();
-  private final LocalElectionSignals signals;
+  private final DiskStallHistory stalls = new DiskStallHistory();
+  private final LocalElectionObservations signals;
   private final BlockingTasks threads;
-  private final Registration registration;
+  private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
   private final AdmissionMonitor admission;
   private final DrainState drain;
@@ -79,7 +79,7 @@ final class ClusterManager implements AutoCloseable {
     this.replicator = core.replicator;
     this.leadership = leadership;
     this.signals =
-        new LocalElectionSignals(
+        new LocalElectionObservations(
             replicator,
             new StallDiagnosis(
                 core.resources.add(
@@ -96,9 +96,10 @@ final class ClusterManager implements AutoCloseable {
     NodeProfile profile = core.node.profile();
     PeerHealth health = leadership.health;
     ClusterRegistry registry = new StateClusterRegistry(core.state::view);
-    Proposals proposals = newProposals(core, requests);
-    Reconfiguration reconfiguration = new Reconfiguration(replicator);
-    this.registration = new Registration(replicator, registry, proposals, health, leadership.self);
+    CommandProposer proposals = newProposals(core, requests);
+    MembershipChanger reconfiguration = new MembershipChanger(replicator);
+    this.registration =
+        new MemberRegistrar(replicator, registry, proposals, health, leadership.self);
     this.reconciler =
         new MembershipReconciler(
             replicator, reconfiguration, registration, health, proposals, core.versions);
@@ -125,7 +126,7 @@ final class ClusterManager implements AutoCloseable {
             core.state,
             drain::isDraining,
             reconciler::pendingReasons,
-            new MemberDetails(core, checks.checker)::addTo);
+            new MemberStatusFields(core, checks.checker)::addTo);
     this.api =
         new ClusterAdmin(
             replicator,
@@ -136,14 +137,14 @@ final class ClusterManager implements AutoCloseable {
             drain,
             new MembershipAdmin(
                 replicator, reconfiguration, registration, reconciler, health, proposals),
-            new RemoteClusterClient(core.node.members()),
+            new GrpcPeerAdminClient(core.node.members()),
             checks.scrub::handle);
     registerPeerHandlers(failureReports);
     core.statusFields.add(
         status -> status.addAllWaitingReplacements(joinService.waitingReplacements()));
   }
 
-  private static Proposals newProposals(GroupCore core, RequestPipeline requests) {
+  private static CommandProposer newProposals(GroupCore core, RequestPipeline requests) {
     return new MembershipProposals(
         command -> {
           if (command instanceof Command.RegisterNode node) {

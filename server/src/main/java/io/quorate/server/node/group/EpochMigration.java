@@ -6,16 +6,16 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.cluster.MemberCache;
-import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Quorums;
 import io.quorate.server.raft.ratis.EpochLogMigration;
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
-import io.quorate.server.raft.ratis.log.LoggedEntries;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.snapshot.CheckpointFetcher;
 import io.quorate.server.replication.snapshot.CheckpointInstaller;
@@ -72,7 +72,8 @@ public final class EpochMigration {
    *
    * @param resources takes ownership of any checkpoint download; closing it cancels the download
    */
-  static void migrate(NodeContext node, GroupSpec next, Resources resources) throws IOException {
+  static void migrate(NodeContext node, GroupSpec next, CloseableStack resources)
+      throws IOException {
     DataDirectory directory = node.directory();
     GroupDirectory groupDirectory = directory.groupDirectory(next.groupId());
     EpochHistory history = next.lineage();
@@ -80,7 +81,7 @@ public final class EpochMigration {
     if (history != null && former != null) {
       // A previously staged checkpoint would otherwise replace this state when the group opens.
       CheckpointFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
-      LoggedEntries.repairTail(groupDirectory.log());
+      OfflineLogEditor.repairTail(groupDirectory.log());
       boolean isFirstPrimary = history.founding().primary().equals(directory.nodeId());
       TermIndex end =
           isFirstPrimary && !history.restored()
@@ -97,7 +98,7 @@ public final class EpochMigration {
    */
   private static TermIndex startEpoch(GroupDirectory groupDirectory, GroupSpec former)
       throws IOException {
-    TermIndex logged = LoggedEntries.end(groupDirectory.log());
+    TermIndex logged = OfflineLogEditor.end(groupDirectory.log());
     // The state machine can be ahead of the log only if it was installed from a checkpoint. In all
     // other cases, avoid opening it here, because that would prolong the write outage.
     TermIndex applied =
@@ -131,7 +132,7 @@ public final class EpochMigration {
       GroupSpec former,
       GroupSpec next,
       EpochHistory history,
-      Resources resources)
+      CloseableStack resources)
       throws IOException {
     TermIndex split = history.forkPoint(former).orElseThrow();
     TermIndex applied = applied(groupDirectory);
@@ -142,7 +143,7 @@ public final class EpochMigration {
     boolean inHistory = isInHistory(former, applied);
     if (isOldState
         && inHistory
-        && later(LoggedEntries.end(groupDirectory.log()), applied).compareTo(split) > 0) {
+        && later(OfflineLogEditor.end(groupDirectory.log()), applied).compareTo(split) > 0) {
       saveRolledBackWrites(node, groupDirectory, former, next, split);
     }
     if (history.restored()) {
@@ -163,9 +164,9 @@ public final class EpochMigration {
       }
       LogSegmentFile.deleteAll(groupDirectory.log());
     } else {
-      LoggedEntries.truncateAfter(groupDirectory.log(), split);
+      OfflineLogEditor.truncateAfter(groupDirectory.log(), split);
     }
-    return later(LoggedEntries.end(groupDirectory.log()), applied);
+    return later(OfflineLogEditor.end(groupDirectory.log()), applied);
   }
 
   /**
@@ -197,13 +198,13 @@ public final class EpochMigration {
     new StateDirectory(groupDirectory.state()).copyTo(copy);
     boolean witness = groupDirectory.isWitness(false);
     try (Engine engine = Engine.open(copy, StoreOptions.SMALL)) {
-      LoggedEntries.forEachAfter(
+      OfflineLogEditor.forEachAfter(
           groupDirectory.log(),
           engine.applied().index(),
           (position, entry) ->
               engine.apply(
                   position.term(), position.index(), witness ? entry.withoutData() : entry));
-      try (View state = engine.view()) {
+      try (StateView state = engine.view()) {
         node.rollbacks()
             .add(former, next, groupDirectory.log(), state, split)
             .ifPresent(
@@ -229,7 +230,7 @@ public final class EpochMigration {
       GroupDirectory groupDirectory,
       GroupSpec next,
       Predicate<TermIndex> acceptable,
-      Resources resources)
+      CloseableStack resources)
       throws IOException {
     Optional<TermIndex> backup = groupDirectory.restoredPosition().filter(acceptable);
     if (backup.isPresent()) {
@@ -306,8 +307,8 @@ public final class EpochMigration {
       state.replicas().ifPresent(logged::add);
       witnesses = addMembers(group, state, members);
     }
-    LoggedEntries.repairTail(groupDirectory.log());
-    LoggedEntries.forEachAfter(
+    OfflineLogEditor.repairTail(groupDirectory.log());
+    OfflineLogEditor.forEachAfter(
         groupDirectory.log(),
         applied.index(),
         (position, entry) ->
@@ -328,7 +329,7 @@ public final class EpochMigration {
         directory.formerGroup().filter(former -> !isInHistory(former, applied)).isPresent()
             ? applied
             : effectiveEnd(
-                later(LoggedEntries.end(groupDirectory.log()), applied), directory, group);
+                later(OfflineLogEditor.end(groupDirectory.log()), applied), directory, group);
     return new PromotionParticipant.ParticipantState(
         group.with(List.copyOf(members.values())),
         end,
@@ -336,7 +337,7 @@ public final class EpochMigration {
         Quorums.inDoubt(
             group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
         false,
-        groupDirectory.isWitness(false) ? GroupParticipant.WITNESS_INELIGIBLE_REASON : "",
+        groupDirectory.isWitness(false) ? GroupPromotionParticipant.WITNESS_INELIGIBLE_REASON : "",
         witnesses,
         entryVersion);
   }
@@ -367,7 +368,7 @@ public final class EpochMigration {
    */
   private static Set<String> addMembers(
       GroupSpec group, Engine state, Map<String, GroupSpec.Member> members) {
-    try (View view = state.view()) {
+    try (StateView view = state.view()) {
       group.peers().stream()
           .filter(peer -> !view.isRemoved(peer.id()))
           .forEach(peer -> members.put(peer.id(), peer));

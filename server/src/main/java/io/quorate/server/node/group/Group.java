@@ -14,8 +14,8 @@ import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.settings.SettingWarnings;
 import io.quorate.server.cluster.settings.SettingsPublisher;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
-import io.quorate.server.concurrent.Resources;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.ExpiryProposer;
@@ -55,7 +55,7 @@ public final class Group implements AutoCloseable {
    * @param resources takes ownership of everything opened here, even if the constructor fails
    *     partway
    */
-  Group(NodeContext node, GroupSpec group, Resources resources) throws IOException {
+  Group(NodeContext node, GroupSpec group, CloseableStack resources) throws IOException {
     this.core = new GroupCore(node, group, resources);
     this.leadership = new GroupLeadership(core);
     this.checks = new ConsistencyChecks(core, leadership);
@@ -100,7 +100,7 @@ public final class Group implements AutoCloseable {
    * started on every member, since any member may become the leader.
    */
   private void startLeaderTasks() {
-    Resources resources = core.resources;
+    CloseableStack resources = core.resources;
     RatisGroup replicator = core.replicator;
     Proposer proposer = core.proposer;
     if (core.witness) {
@@ -245,8 +245,8 @@ public final class Group implements AutoCloseable {
   }
 
   /**
-   * Enters a later epoch without reopening the group. {@link GroupParticipant#canContinueIn} must
-   * have returned true for that epoch.
+   * Enters a later epoch without reopening the group. {@link
+   * GroupPromotionParticipant#canContinueIn} must have returned true for that epoch.
    */
   public void continueIn(GroupSpec next) throws IOException {
     checks.checker.reset();

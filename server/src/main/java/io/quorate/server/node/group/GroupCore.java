@@ -4,16 +4,16 @@ import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.cluster.EntryVersions;
+import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.MemberCache;
 import io.quorate.server.cluster.failover.FastFailover;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
-import io.quorate.server.concurrent.Resources;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.Tuning;
+import io.quorate.server.config.TuningConstants;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.raft.AutoFailoverCommit;
 import io.quorate.server.raft.CommitPolicySelector;
@@ -21,15 +21,15 @@ import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.ratis.DivisionSupervisor;
-import io.quorate.server.raft.ratis.NodeRegistry;
+import io.quorate.server.raft.ratis.PeerAddressRegistry;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.snapshot.CheckpointFetcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.datadir.GroupDirectory;
-import io.quorate.server.storage.disk.DiskGuard;
 import io.quorate.server.storage.disk.DiskSpace;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.LocalStateHost;
 import io.quorate.server.transport.peer.CheckpointClient;
@@ -64,7 +64,7 @@ final class GroupCore {
    * The resources that the group's components have opened or started. They are closed in reverse
    * order.
    */
-  final Resources resources;
+  final CloseableStack resources;
 
   /** Whether this node is a witness, which stores the log but no data. */
   final boolean witness;
@@ -73,7 +73,7 @@ final class GroupCore {
   final LocalState state;
   final CheckpointFetcher fetcher;
   final ReplicationTracker tracker;
-  final NodeRegistry registry;
+  final PeerAddressRegistry registry;
   final MemberCache memberCache;
   final StateRecovery recovery;
   final Ticker ticker;
@@ -82,7 +82,7 @@ final class GroupCore {
   final PeerConnectionManager peerConnections;
   final PeerRequestDispatcher dispatcher;
   final FastFailover failover;
-  final EntryVersions versions;
+  final LogEntryVersions versions;
   final Proposer proposer;
 
   /**
@@ -93,7 +93,7 @@ final class GroupCore {
 
   private volatile Runnable emptyStateListener = () -> {};
 
-  GroupCore(NodeContext node, GroupSpec group, Resources resources) throws IOException {
+  GroupCore(NodeContext node, GroupSpec group, CloseableStack resources) throws IOException {
     this.node = node;
     this.config = node.config();
     this.directory = node.directory().groupDirectory(group.groupId());
@@ -111,7 +111,7 @@ final class GroupCore {
                 directory.root(), client, node.transfer(), node.checkpointBytesReceived()));
     this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-concerns"));
     this.registry =
-        new NodeRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
+        new PeerAddressRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
     registry.onAnnouncement(node.profile().address(nodeId));
     this.memberCache = new MemberCache(state, registry);
     this.recovery = resources.add(StateRecovery.prepare(config, node.directory(), group, fetcher));
@@ -131,7 +131,7 @@ final class GroupCore {
     if (node.directory().isResuming(group)) {
       replicator.requireConfirmation();
     }
-    DiskGuard disk = node.disk();
+    DiskSpaceMonitor disk = node.disk();
     this.supervisor =
         resources.add(new DivisionSupervisor(replicator, state, disk::hasReserve, disk::release));
     this.peerConnections =
@@ -164,7 +164,7 @@ final class GroupCore {
     // After a promotion, the log entry format that was introduced with promotions is safe to use,
     // because every node that can take part in a promotion supports it.
     this.versions =
-        new EntryVersions(
+        new LogEntryVersions(
             () ->
                 Math.max(
                     state.query(Engine::entryVersion).orElse(1),
@@ -189,9 +189,9 @@ final class GroupCore {
         new Proposer.Bounds(
             config.proposals().maxQueueOperations(),
             config.proposals().maxQueueBytes(),
-            Tuning.ENTRY_OPERATIONS,
-            Tuning.ENTRY_BYTES,
-            Tuning.ENTRIES_IN_FLIGHT),
+            TuningConstants.ENTRY_OPERATIONS,
+            TuningConstants.ENTRY_BYTES,
+            TuningConstants.ENTRIES_IN_FLIGHT),
         versions::usable,
         () -> state.query(Engine::timeMs).orElse(0L),
         System::currentTimeMillis,

@@ -4,10 +4,10 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
-import io.quorate.server.cluster.election.IntentPublisher;
-import io.quorate.server.cluster.election.LeadershipIntents;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.election.SelfFencing;
+import io.quorate.server.cluster.election.StepDownAnnouncements;
+import io.quorate.server.cluster.election.StepDownAnnouncer;
 import io.quorate.server.cluster.election.TransferTargets;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.status.StatusProbe;
@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
  * Gives up leadership, whether on request, at shutdown or because of a fault, and exchanges the
  * announcements of such changes with the other members. Thread-safe.
  */
-final class GroupLeadership implements IntentPublisher {
+final class GroupLeadership implements StepDownAnnouncer {
   private static final Logger LOG = LoggerFactory.getLogger(GroupLeadership.class);
 
-  final LeadershipIntents intents = new LeadershipIntents();
+  final StepDownAnnouncements intents = new StepDownAnnouncements();
   final Supplier<Identity> self;
   final PeerHealth health;
   final LeadershipTransfer transfer;

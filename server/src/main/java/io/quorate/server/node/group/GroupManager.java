@@ -1,6 +1,6 @@
 package io.quorate.server.node.group;
 
-import io.quorate.server.concurrent.Resources;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import java.io.IOException;
@@ -17,10 +17,10 @@ public final class GroupManager implements AutoCloseable {
   private final Map<String, Group> openGroups = new ConcurrentHashMap<>();
 
   /** The resources of all groups, including groups that are still being opened. */
-  private final Resources allResources = new Resources();
+  private final CloseableStack allResources = new CloseableStack();
 
   /** The resources of the checkpoint download, if any, for the group that is being opened. */
-  private volatile Resources download = new Resources();
+  private volatile CloseableStack download = new CloseableStack();
 
   /**
    * Cancels the checkpoint download, if any, that is blocking a call to {@link #open(NodeContext,
@@ -37,9 +37,9 @@ public final class GroupManager implements AutoCloseable {
    * @throws io.quorate.server.api.StartupException if the group's log or state is unusable
    */
   public Group open(NodeContext node, GroupSpec spec) throws IOException {
-    Resources resources = allResources.add(new Resources());
+    CloseableStack resources = allResources.add(new CloseableStack());
     try {
-      download = resources.add(new Resources());
+      download = resources.add(new CloseableStack());
       EpochMigration.migrate(node, spec, download);
       Group group = new Group(node, spec, resources);
       node.ratis().start(); // if started earlier, it would reject appends

@@ -7,7 +7,7 @@ import io.quorate.server.raft.ratis.DivisionSupervisor;
 import io.quorate.server.raft.ratis.LogPurger;
 import io.quorate.server.raft.ratis.log.LocalLog;
 import io.quorate.server.raft.ratis.log.LogRetention;
-import io.quorate.server.raft.ratis.log.OperationRetention;
+import io.quorate.server.raft.ratis.log.LogRetentionByCount;
 import io.quorate.server.replication.monitor.MinMatchIndex;
 import io.quorate.server.replication.snapshot.CheckpointInstaller;
 import io.quorate.server.replication.snapshot.CheckpointServer;
@@ -78,8 +78,8 @@ final class GroupStorage {
   }
 
   void startPurger() {
-    OperationRetention retention =
-        new OperationRetention(
+    LogRetentionByCount retention =
+        new LogRetentionByCount(
             core.config.replication().logSize(),
             () -> core.state.applied().index(),
             core::operations);

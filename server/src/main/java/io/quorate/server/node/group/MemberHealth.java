@@ -6,7 +6,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
-import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.UnreachablePrimaryError;
 import io.quorate.server.raft.ratis.DivisionSupervisor;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.read.ReadService;
@@ -105,7 +105,7 @@ final class MemberHealth {
   }
 
   private String advice() {
-    return UnreachablePrimary.advice(replicator).map(advice -> "; " + advice).orElse("");
+    return UnreachablePrimaryError.advice(replicator).map(advice -> "; " + advice).orElse("");
   }
 
   /**

@@ -8,7 +8,7 @@ import io.quorate.server.raft.ratis.RatisHost;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
-import io.quorate.server.storage.disk.DiskGuard;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.rpc.GroupChannels;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public record NodeContext(
     NodeConfig config,
     NodeProfile profile,
     DataDirectory directory,
-    DiskGuard disk,
+    DiskSpaceMonitor disk,
     RatisHost ratis,
     GroupChannels members,
     GrpcHelloClient helloClient,

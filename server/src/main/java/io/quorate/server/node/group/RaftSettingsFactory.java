@@ -1,7 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.Tuning;
+import io.quorate.server.config.TuningConstants;
 import io.quorate.server.raft.ratis.RaftSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +14,7 @@ public final class RaftSettingsFactory {
 
   public static RaftSettings config(NodeConfig config, Path storage) {
     NodeConfig.Raft raft = config.raft();
-    Tuning tuning = Tuning.of(config.preset());
+    TuningConstants tuning = TuningConstants.of(config.preset());
     Duration stepDownWait =
         Collections.max(List.of(tuning.stepDownWait(), raft.electionTimeoutMax()));
     return new RaftSettings(

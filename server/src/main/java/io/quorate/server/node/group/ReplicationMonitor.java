@@ -4,7 +4,7 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.cluster.status.ReplicaFields;
+import io.quorate.server.cluster.status.ReplicaStatusMapper;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.monitor.ProgressReporter;
 import io.quorate.server.replication.monitor.ProgressRequester;
@@ -107,7 +107,7 @@ final class ReplicationMonitor {
   }
 
   private void addStatus(NodeStatus.Builder status) {
-    replicas.self().ifPresent(self -> ReplicaFields.merge(self, status));
+    replicas.self().ifPresent(self -> ReplicaStatusMapper.merge(self, status));
     replicas.atRisk().ifPresent(status::setAtRisk);
     status.addAllReplicas(replicas.all());
     for (String peer : core.replicator.otherMemberIds()) {

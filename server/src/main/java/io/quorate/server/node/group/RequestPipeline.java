@@ -8,13 +8,13 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
-import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.UnreachablePrimaryError;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.primary.InSyncSetManager;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadIndex;
 import io.quorate.server.request.read.ReadService;
-import io.quorate.server.request.read.WitnessReads;
+import io.quorate.server.request.read.WitnessReadRejector;
 import io.quorate.server.request.write.WriteConcerns;
 import io.quorate.server.request.write.WriteForwarder;
 import io.quorate.server.request.write.WriteRejection;
@@ -103,7 +103,7 @@ final class RequestPipeline {
             replicator,
             core.peerConnections,
             leaderChanges,
-            () -> UnreachablePrimary.check(replicator, core.peerConnections::isBroken)),
+            () -> UnreachablePrimaryError.check(replicator, core.peerConnections::isBroken)),
         new WriteValidator(core.config.limits().valueBytes()),
         new WriteReplies(replicator.groupId(), core.node.profile().name()),
         core.versions::negotiated,
@@ -111,7 +111,7 @@ final class RequestPipeline {
   }
 
   KvApi api() {
-    return new KvApi(writes, core.witness ? new WitnessReads(core.replicator) : reader);
+    return new KvApi(writes, core.witness ? new WitnessReadRejector(core.replicator) : reader);
   }
 
   /** Returns the replication mode in effect, or empty in consensus mode. */

@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
-import io.quorate.ratis.Submission;
+import io.quorate.ratis.EntrySubmission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
@@ -77,7 +77,7 @@ final class EntrySubmitter {
       Entry entry,
       CompletableFuture<CommittedEntry> result,
       @Nullable Consumer<TermIndex> onDisk) {
-    Submission submission = pending.submit(current, entry, result);
+    EntrySubmission submission = pending.submit(current, entry, result);
     TermIndex position = onDisk == null ? null : submission.position();
     if (onDisk == null || position == null) {
       return;

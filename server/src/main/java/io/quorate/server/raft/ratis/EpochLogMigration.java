@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.log.LoggedEntries;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -92,7 +92,7 @@ public final class EpochLogMigration {
   }
 
   private static boolean endsInConfiguration(Path logDirectory) throws IOException {
-    return LoggedEntries.last(logDirectory)
+    return OfflineLogEditor.last(logDirectory)
         .filter(LogEntryProto::hasConfigurationEntry)
         .isPresent();
   }
@@ -103,7 +103,7 @@ public final class EpochLogMigration {
    */
   public static GroupSpec withMembers(Path logDirectory, GroupSpec group) throws IOException {
     RaftConfigurationProto stored =
-        LoggedEntries.committedConfiguration(logDirectory)
+        OfflineLogEditor.committedConfiguration(logDirectory)
             .map(LogEntryProto::getConfigurationEntry)
             .orElse(RaftConfigurationProto.getDefaultInstance());
     return group.with(
@@ -126,7 +126,7 @@ public final class EpochLogMigration {
    * a joint consensus change, and none if the group has never been opened.
    */
   public static List<Set<String>> voters(Path logDirectory) throws IOException {
-    return LoggedEntries.configuration(logDirectory)
+    return OfflineLogEditor.configuration(logDirectory)
         .map(
             found ->
                 Stream.of(found.getOldPeersList(), found.getPeersList())

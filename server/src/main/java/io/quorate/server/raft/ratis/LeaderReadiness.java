@@ -5,7 +5,7 @@ import io.quorate.server.raft.EpochConfirmation;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -122,7 +122,7 @@ final class LeaderReadiness {
                     ? "this leader has lost contact with a majority of the voters: no response from"
                         + " "
                         + group.membership().names(unresponsiveVoters())
-                    : "elected in " + Terms.format(term) + " and not ready yet");
+                    : "elected in " + TermFormat.format(term) + " and not ready yet");
   }
 
   private List<String> unresponsiveVoters() {

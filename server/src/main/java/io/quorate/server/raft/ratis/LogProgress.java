@@ -37,7 +37,8 @@ public final class LogProgress {
   private final DurableAppends appends;
   private final LocalState state;
   private final LongUnaryOperator highWatermark;
-  private final CommitTimes commits = new CommitTimes(this::commitIndex, System::nanoTime);
+  private final CommitTimeHistory commits =
+      new CommitTimeHistory(this::commitIndex, System::nanoTime);
   private volatile long lastIndexAtStart = -1;
 
   /**

@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.command.Entry;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.ratis.Submission;
+import io.quorate.ratis.EntrySubmission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.CommittedEntry;
@@ -54,10 +54,10 @@ final class PendingEntries {
    *
    * @param result a future returned by {@link #add}
    */
-  Submission submit(
+  EntrySubmission submit(
       RaftServer.Division division, Entry entry, CompletableFuture<CommittedEntry> result) {
-    Submission submission =
-        new Submission(
+    EntrySubmission submission =
+        new EntrySubmission(
             entry, (position, applied) -> result.complete(new CommittedEntry(position, applied)));
     RaftClientRequest request =
         RaftClientRequest.newBuilder()

@@ -56,8 +56,8 @@ public final class QuorateRpcType implements RpcType {
       ReplicationTracker tracker = group.tracker();
       var member =
           tracker.onFollowerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
-      TrackingLeaderState tracking =
-          new TrackingLeaderState(
+      FollowerProgressInterceptor tracking =
+          new FollowerProgressInterceptor(
               state, tracker, member, division, group.host()::cappedCommitIndex);
       // If the appender of an existing member was restarted, mark the member as caught up again.
       tracking.endBootstrap(follower);

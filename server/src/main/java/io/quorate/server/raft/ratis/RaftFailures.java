@@ -2,9 +2,9 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.ratis.Submission;
+import io.quorate.ratis.EntrySubmission;
 import io.quorate.server.api.RequestException;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -47,7 +47,7 @@ final class RaftFailures {
    * Translates the failure of a write. The outcome is NOT_APPLIED only if Ratis never assigned the
    * entry an index, regardless of the exception type.
    */
-  RequestException of(Throwable failure, Submission submission) {
+  RequestException of(Throwable failure, EntrySubmission submission) {
     Throwable cause = unwrap(failure);
     if (submission.mayBeInLog()) {
       return RequestException.leadershipLost(
@@ -108,6 +108,7 @@ final class RaftFailures {
         MEMBER_ID.matcher(end < 0 ? text : text.substring(0, end)).replaceAll("this node");
     return LOG_POSITION
         .matcher(line)
-        .replaceAll(at -> Terms.format(Long.parseLong(at.group(1))) + ", index " + at.group(2));
+        .replaceAll(
+            at -> TermFormat.format(Long.parseLong(at.group(1))) + ", index " + at.group(2));
   }
 }

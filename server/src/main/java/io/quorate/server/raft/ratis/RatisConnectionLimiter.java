@@ -1,6 +1,6 @@
 package io.quorate.server.raft.ratis;
 
-import io.quorate.server.storage.disk.OpenFiles;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
@@ -11,13 +11,14 @@ import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
  * A plaintext protocol negotiator for the Raft port that admits only as many connections as {@link
- * OpenFiles} allows. The port needs its own limiter because Ratis uses a shaded copy of Netty.
+ * FileDescriptorBudget} allows. The port needs its own limiter because Ratis uses a shaded copy of
+ * Netty.
  */
 final class RatisConnectionLimiter implements ProtocolNegotiator {
   private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
-  private final OpenFiles files;
+  private final FileDescriptorBudget files;
 
-  RatisConnectionLimiter(OpenFiles files) {
+  RatisConnectionLimiter(FileDescriptorBudget files) {
     this.files = files;
   }
 
@@ -57,7 +58,7 @@ final class RatisConnectionLimiter implements ProtocolNegotiator {
           () -> {
             var _ = context.close();
           };
-      files.onAccepted(OpenFiles.Caller.NODE, close);
+      files.onAccepted(FileDescriptorBudget.Caller.NODE, close);
       var _ = context.channel().closeFuture().addListener(closed -> files.onActiveOrClosed(close));
     }
 

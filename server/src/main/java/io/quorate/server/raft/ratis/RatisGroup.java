@@ -16,7 +16,7 @@ import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.ratis.workaround.DurableAppends;
 import io.quorate.server.raft.ratis.workaround.FollowerLog;
-import io.quorate.server.raft.ratis.workaround.LowestNextIndex;
+import io.quorate.server.raft.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.raft.ratis.workaround.PeerChannels;
 import io.quorate.server.raft.ratis.workaround.PendingCheckpoint;
 import io.quorate.server.storage.state.LocalStateHost;
@@ -172,7 +172,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             List.of(
                 appends,
                 checkpoint,
-                new LowestNextIndex(FollowerLog.of(this::ratisDivision)),
+                new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),
                 appendMonitor,
                 voteGuard,
                 new PromotedLearner(this::ratisDivision),

@@ -11,7 +11,7 @@ import io.quorate.server.raft.ratis.workaround.EventLoopShutdown;
 import io.quorate.server.raft.ratis.workaround.LogWriterShutdown;
 import io.quorate.server.raft.ratis.workaround.RecipientCheck;
 import io.quorate.server.raft.ratis.workaround.TcpUserTimeout;
-import io.quorate.server.storage.disk.OpenFiles;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ public final class RatisHost implements AutoCloseable {
    * opened and remain until {@link RatisHost#unregister} is called.
    *
    * @param canAppendInline whether appends can be processed on the event loop; see {@link
-   *     AppendThreads}
+   *     AppendRequestExecutor}
    * @param interceptors the interceptors for incoming calls to this group; the last in the list
    *     sees requests first and responses last
    */
@@ -89,7 +89,7 @@ public final class RatisHost implements AutoCloseable {
    * @param settings the settings for the port; each group supplies its own remaining settings
    */
   public RatisHost(String self, RaftSettings settings) throws IOException {
-    AcknowledgementThreads.install();
+    AppendReplyExecutor.install();
     TcpUserTimeout.install(settings.requestTimeout());
     Parameters parameters = new Parameters();
     parameters.put(QuorateRpcType.HOST, this, RatisHost.class);
@@ -99,10 +99,11 @@ public final class RatisHost implements AutoCloseable {
         (builder, types) ->
             builder
                 .intercept(incoming)
-                .protocolNegotiator(new RatisConnectionLimiter(OpenFiles.ofThisProcess()))
+                .protocolNegotiator(
+                    new RatisConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
                 // Closes connections from vanished peers and from unrelated clients.
                 .keepAliveTime(1, TimeUnit.MINUTES)
-                .callExecutor(new AppendThreads(this::canAppendInline)));
+                .callExecutor(new AppendRequestExecutor(this::canAppendInline)));
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(self))

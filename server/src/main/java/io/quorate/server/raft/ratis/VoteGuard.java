@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.log.VoteFloor;
+import io.quorate.server.raft.ratis.log.VoteRestriction;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restricts voting after part of the log was lost to corruption. Until the log again reaches its
- * former end (the {@link VoteFloor}), the node starts no election and denies its vote to candidates
- * whose logs end before that position. Thread-safe.
+ * former end (the {@link VoteRestriction}), the node starts no election and denies its vote to
+ * candidates whose logs end before that position. Thread-safe.
  */
 final class VoteGuard implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);
@@ -35,7 +35,7 @@ final class VoteGuard implements ServerInterceptor {
    * The position that the log may have reached before it was damaged, or null if the log is intact
    * or has caught up to that position.
    */
-  private volatile @Nullable VoteFloor floor;
+  private volatile @Nullable VoteRestriction floor;
 
   private RaftServer.@Nullable Division division;
 
@@ -45,13 +45,13 @@ final class VoteGuard implements ServerInterceptor {
   }
 
   /**
-   * Loads any voting restriction ({@link VoteFloor}) that log damage left on disk. Called while the
-   * local Raft member is starting, before it takes a role.
+   * Loads any voting restriction ({@link VoteRestriction}) that log damage left on disk. Called
+   * while the local Raft member is starting, before it takes a role.
    */
   synchronized void starting(RaftServer.Division started) throws IOException {
     division = started;
     floor =
-        VoteFloor.read(started.getRaftStorage().getStorageDir().getCurrentDir().toPath())
+        VoteRestriction.read(started.getRaftStorage().getStorageDir().getCurrentDir().toPath())
             .orElse(null);
     ElectionPause.set(started, floor != null);
   }
@@ -61,7 +61,7 @@ final class VoteGuard implements ServerInterceptor {
    * reached before the damage.
    */
   void refresh() {
-    VoteFloor pending = floor;
+    VoteRestriction pending = floor;
     if (pending != null && !pending.isAbove(logEnd.get(), group.get())) {
       lift();
     }
@@ -80,7 +80,7 @@ final class VoteGuard implements ServerInterceptor {
    * otherwise.
    */
   Optional<String> damage() {
-    return Optional.ofNullable(floor).map(VoteFloor::cause);
+    return Optional.ofNullable(floor).map(VoteRestriction::cause);
   }
 
   @Override
@@ -90,7 +90,7 @@ final class VoteGuard implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
       @Override
       public void onMessage(Q message) {
-        VoteFloor pending = floor;
+        VoteRestriction pending = floor;
         if (pending != null && message instanceof RequestVoteRequestProto request) {
           var last = request.getCandidateLastEntry();
           replies.deny =

@@ -2,7 +2,7 @@ package io.quorate.server.replication.consistency;
 
 import io.quorate.command.Bytes;
 import io.quorate.engine.RecordName;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.v1.ScrubReport;
@@ -173,7 +173,7 @@ public final class ScrubCoordinator implements AutoCloseable {
     return state
         .query(
             engine -> {
-              try (View view = engine.view()) {
+              try (StateView view = engine.view()) {
                 return view.name(family, key);
               }
             })

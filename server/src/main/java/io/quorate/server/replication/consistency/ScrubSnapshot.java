@@ -6,16 +6,16 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.digest.RangeDigest;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.internal.v1.ReadRange;
 import io.quorate.proto.internal.v1.Release;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.Niceness;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.ThreadPriority;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
@@ -56,7 +56,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
 
   /** The pinned snapshots, by applied index. */
   @GuardedBy("this")
-  private final SortedMap<Long, View> views = new TreeMap<>();
+  private final SortedMap<Long, StateView> views = new TreeMap<>();
 
   /** Whether a comparison is in progress. */
   @GuardedBy("this")
@@ -125,7 +125,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   }
 
   private CompareReply.Builder hold() {
-    Niceness.lower();
+    ThreadPriority.lower();
     releaseSnapshots();
     String halted = state.haltReason();
     if (halted != null) {
@@ -144,7 +144,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     return CompareReply.newBuilder();
   }
 
-  private synchronized void onSnapshot(View view) {
+  private synchronized void onSnapshot(StateView view) {
     if (active && !markKnown) {
       views.put(view.applied().index(), view);
     } else {
@@ -155,7 +155,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   private synchronized void releaseSnapshots() {
     active = false;
     files = null;
-    views.values().forEach(View::close);
+    views.values().forEach(StateView::close);
     views.clear();
     var _ =
         state.query(
@@ -194,7 +194,7 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     return Bytes.wrap(from.toByteArray());
   }
 
-  private View view(long index) {
+  private StateView view(long index) {
     try {
       state.awaitApplied(index).get(CATCH_UP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
@@ -204,13 +204,13 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
       throw RequestException.unavailable("the node is stopping");
     }
     synchronized (this) {
-      View view = views.get(index);
+      StateView view = views.get(index);
       if (view == null) {
         throw RequestException.unavailable("the node's data has just been replaced");
       }
       if (!markKnown) {
         markKnown = true;
-        views.values().stream().filter(other -> other != view).forEach(View::close);
+        views.values().stream().filter(other -> other != view).forEach(StateView::close);
         views.keySet().retainAll(Set.of(index));
       }
       return view;

@@ -7,7 +7,7 @@ import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
-import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.UnreachablePrimaryError;
 import io.quorate.server.transport.peer.PeerTransport;
 import io.quorate.status.ReplicaState;
 import java.time.Duration;
@@ -108,7 +108,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   /** Returns this node's own status as a replica, or empty if it is the leader. Thread-safe. */
   public Optional<ReplicaStatus> self() {
     Leadership leadership = replicator.leadership();
-    String leader = UnreachablePrimary.primaryOf(replicator).orElse(leadership.leader());
+    String leader = UnreachablePrimaryError.primaryOf(replicator).orElse(leadership.leader());
     return leadership.isLeader()
         ? Optional.empty()
         : Optional.of(withConnection(ownStatus(lastBroadcast), leader));

@@ -13,7 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.log.VoteFloor;
+import io.quorate.server.raft.ratis.log.VoteRestriction;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -402,7 +402,7 @@ public final class PromotionAcceptor {
         .groupDirectory(state.group().groupId())
         .restoredPosition()
         .ifPresent(copied -> reply.setCopiedTerm(copied.term()).setCopiedIndex(copied.index()));
-    VoteFloor.read(directory.groupDirectory(state.group().groupId()).log())
+    VoteRestriction.read(directory.groupDirectory(state.group().groupId()).log())
         .filter(floor -> floor.isAbove(end, state.group()))
         .map(floor -> floor.requiredIn(state.group()))
         .ifPresent(floor -> reply.setFloorTerm(floor.term()).setFloorIndex(floor.index()));

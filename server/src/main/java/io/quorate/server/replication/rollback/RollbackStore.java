@@ -6,7 +6,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.TextFormat;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.TermIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -76,7 +76,8 @@ public final class RollbackStore {
    * been saved. Returns empty if there are no client writes among them.
    */
   public Optional<Rollback> add(
-      GroupSpec former, GroupSpec next, Path log, View state, TermIndex end) throws IOException {
+      GroupSpec former, GroupSpec next, Path log, StateView state, TermIndex end)
+      throws IOException {
     String name = "epoch-%d-%s".formatted(former.epoch(), former.epochId());
     Path description = directory.resolve(name + DESCRIPTION);
     if (Files.exists(description)) {
@@ -124,7 +125,7 @@ public final class RollbackStore {
    * Returns whether some rolled-back writes are missing, because the log or the change log starts
    * after the point where the two histories diverge.
    */
-  private static boolean isIncomplete(Path log, View state, long end) throws IOException {
+  private static boolean isIncomplete(Path log, StateView state, long end) throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(log);
     List<ChangeRecord> first = state.changes(state.firstChange(), 1);
     return (!segments.isEmpty() && segments.getFirst().start() > end + 1)

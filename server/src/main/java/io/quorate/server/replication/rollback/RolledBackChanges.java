@@ -6,7 +6,7 @@ import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.document.NoSuchCollectionException;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.DocumentChange;
 import io.quorate.proto.v1.ChangeHeader;
@@ -41,13 +41,13 @@ final class RolledBackChanges {
   /** The last change of a key or document. */
   private record LastChange(ChangeHeader origin, long leaseId) {}
 
-  private final View state;
+  private final StateView state;
   private final Predicate<TermIndex> mayHaveCommitted;
   private final Map<Name, LastChange> records = new LinkedHashMap<>();
   private final Set<String> collections = new HashSet<>();
   private boolean hasAbandonments;
 
-  RolledBackChanges(View state, Predicate<TermIndex> mayHaveCommitted) {
+  RolledBackChanges(StateView state, Predicate<TermIndex> mayHaveCommitted) {
     this.state = state;
     this.mayHaveCommitted = mayHaveCommitted;
   }

@@ -13,7 +13,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Collection;
 import io.quorate.server.api.DocumentJson;
-import io.quorate.server.raft.ratis.log.LoggedEntries;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -56,7 +56,7 @@ final class RolledBackOperations implements AutoCloseable {
   static long write(Path logDirectory, TermIndex end, Path file) throws IOException {
     long operations;
     try (RolledBackOperations writes = new RolledBackOperations(Files.newBufferedWriter(file))) {
-      LoggedEntries.forEachAfter(
+      OfflineLogEditor.forEachAfter(
           logDirectory,
           -1,
           (position, entry) -> {

@@ -1,7 +1,7 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.Tuning;
+import io.quorate.server.config.TuningConstants;
 import java.time.Duration;
 
 /**
@@ -35,7 +35,7 @@ public record TransferConfig(
 
   public static final TransferConfig DEFAULT =
       new TransferConfig(
-          Tuning.TRANSFER_CHUNK_BYTES,
+          TuningConstants.TRANSFER_CHUNK_BYTES,
           0,
           2,
           Duration.ofMinutes(10),
@@ -43,7 +43,7 @@ public record TransferConfig(
           Duration.ofMillis(100),
           Duration.ofSeconds(5),
           64 << 20,
-          Tuning.TRANSFER_MEMORY_BYTES);
+          TuningConstants.TRANSFER_MEMORY_BYTES);
 
   public TransferConfig {
     if (chunkBytes < 1 << 10 || chunkBytes > MAX_CHUNK_BYTES) {

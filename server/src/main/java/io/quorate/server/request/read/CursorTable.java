@@ -1,7 +1,7 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ResponseHeader;
@@ -63,7 +63,7 @@ final class CursorTable implements AutoCloseable {
   }
 
   /** Pins a view, evicting another one if the table is full. Takes ownership of the view. */
-  Pin pin(View view, long generation, ResponseHeader header) {
+  Pin pin(StateView view, long generation, ResponseHeader header) {
     sweep();
     Pin pin;
     Optional<Pin> evicted = Optional.empty();
@@ -168,13 +168,13 @@ final class CursorTable implements AutoCloseable {
     private final long generation;
     private final ResponseHeader header;
     private final Object readLock = new Object();
-    private @Nullable View view; // guarded by readLock
+    private @Nullable StateView view; // guarded by readLock
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
     private volatile long lastUsed = nanoTime.getAsLong();
     private volatile boolean continued;
     private volatile boolean finished;
 
-    private Pin(long id, View view, long generation, ResponseHeader header) {
+    private Pin(long id, StateView view, long generation, ResponseHeader header) {
       this.id = id;
       this.view = view;
       this.generation = generation;
@@ -201,7 +201,7 @@ final class CursorTable implements AutoCloseable {
     }
 
     /** Runs a query on the snapshot, or throws {@code PAGE_EXPIRED} if the snapshot has expired. */
-    <T> T read(Function<View, T> query) {
+    <T> T read(Function<StateView, T> query) {
       synchronized (readLock) {
         if (view == null || isExpired()) {
           close();

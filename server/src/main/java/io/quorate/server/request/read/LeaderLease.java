@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderLease {
   private final long durationNanos;
   private final LongSupplier nanoTime;
-  private @Nullable ReadPoint last; // all mutable fields are guarded by this
+  private @Nullable ConfirmedReadIndex last; // all mutable fields are guarded by this
   private boolean suspended;
   private long notBefore;
   private boolean wasSuspended;
@@ -33,7 +33,7 @@ public final class LeaderLease {
     this.nanoTime = nanoTime;
   }
 
-  synchronized void onConfirmed(ReadPoint round) {
+  synchronized void onConfirmed(ConfirmedReadIndex round) {
     if (last == null || round.term() > last.term() || round.asOfNanos() - last.asOfNanos() > 0) {
       last = round;
     }
@@ -43,7 +43,7 @@ public final class LeaderLease {
    * Returns the read index from the last time that a quorum confirmed this node's leadership in the
    * given term, even if the lease has since expired.
    */
-  synchronized Optional<ReadPoint> lastConfirmed(long term) {
+  synchronized Optional<ConfirmedReadIndex> lastConfirmed(long term) {
     return last == null || last.term() != term ? Optional.empty() : Optional.of(last);
   }
 
@@ -51,7 +51,7 @@ public final class LeaderLease {
    * Returns the read index from the quorum confirmation that established the leader lease in the
    * given term, or empty if the lease is not currently held.
    */
-  synchronized Optional<ReadPoint> held(long term) {
+  synchronized Optional<ConfirmedReadIndex> held(long term) {
     return lastConfirmed(term)
         .filter(
             round ->

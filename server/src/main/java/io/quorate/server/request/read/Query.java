@@ -11,7 +11,7 @@ import io.quorate.command.Limits;
 import io.quorate.command.TooLargeException;
 import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.LeaseListResult;
@@ -34,7 +34,7 @@ sealed interface Query {
   int MAX_LEASES = 1000;
 
   /** Runs the query against a view and its search indexes, and stores the result in the reply. */
-  void execute(View view, SearchIndex indexes, ReadReply.Builder reply);
+  void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply);
 
   /** Returns whether the query may be too slow to run on the caller's thread. */
   boolean isLongRunning();
@@ -112,7 +112,7 @@ sealed interface Query {
   /** Reads a single key. */
   record SingleKey(Bytes key, RequestMemory.Reservation memory) implements Query {
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setGet(result(view.get(key), memory));
     }
 
@@ -131,7 +131,7 @@ sealed interface Query {
     private static final int LOOKUP_BATCH_SIZE = 4;
 
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       var results = MultiGetResult.newBuilder();
       long bytes = 0;
       for (int from = 0; from < keys.size(); from += LOOKUP_BATCH_SIZE) {
@@ -158,7 +158,7 @@ sealed interface Query {
   /** Lists collections, or gets, queries or searches documents. */
   record Documents(ReadRequest request, Deadline deadline) implements Query {
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       try {
         switch (request.getKindCase()) {
           case LIST_COLLECTIONS ->
@@ -196,7 +196,7 @@ sealed interface Query {
   /** Reads one page of the change log, without values. */
   record Changes(ListChanges request) implements Query {
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setChanges(view.changes(request));
     }
 
@@ -209,7 +209,7 @@ sealed interface Query {
   /** Reads a single lease. */
   record SingleLease(long id) implements Query {
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setLease(
           view.lease(id)
               .map(Query::result)
@@ -225,7 +225,7 @@ sealed interface Query {
   /** Lists one page of leases in ID order, along with the ID at which the next page starts. */
   record Leases(long from, int limit) implements Query {
     @Override
-    public void execute(View view, SearchIndex indexes, ReadReply.Builder reply) {
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       var leases = LeaseListResult.newBuilder();
       for (LeaseInfo lease : view.leases(from, limit + 1)) {
         if (leases.getLeasesCount() < limit) {

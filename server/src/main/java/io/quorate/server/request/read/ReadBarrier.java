@@ -1,19 +1,19 @@
 package io.quorate.server.request.read;
 
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.StateAccess;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -34,11 +34,11 @@ final class ReadBarrier {
    * The most recent read index that this node has obtained, with the state generation at that time.
    * The generation changes whenever the local state is replaced.
    */
-  private record CachedReadPoint(ReadPoint point, long generation) {}
+  private record CachedReadPoint(ConfirmedReadIndex point, long generation) {}
 
   private final Consensus consensus;
   private final StateAccess state;
-  private final ReadPointResolver readPoints;
+  private final ReadIndexResolver readPoints;
   private final LeaderLease lease;
   private final LongSupplier nanoTime;
   private volatile @Nullable CachedReadPoint cached;
@@ -55,7 +55,7 @@ final class ReadBarrier {
   ReadBarrier(
       Consensus consensus,
       StateAccess state,
-      ReadPointResolver readPoints,
+      ReadIndexResolver readPoints,
       LeaderLease lease,
       LongSupplier nanoTime) {
     this.consensus = consensus;
@@ -127,7 +127,7 @@ final class ReadBarrier {
    * that the data is not stale, and -1 that no bound is known. Returns empty if the condition no
    * longer holds, in which case the caller should retry in strict mode.
    */
-  OptionalLong staleness(ReadCondition condition, View view) {
+  OptionalLong staleness(ReadCondition condition, StateView view) {
     return switch (condition) {
       case ReadCondition.Local _ -> OptionalLong.of(stalenessBound(view));
       case ReadCondition.AtToken(ConsistencyToken token) -> {
@@ -135,11 +135,11 @@ final class ReadBarrier {
         yield OptionalLong.of(stalenessBound(view));
       }
       case ReadCondition.Confirmed _ -> OptionalLong.of(0);
-      case ReadCondition.Leased(ReadPoint point) ->
+      case ReadCondition.Leased(ConfirmedReadIndex point) ->
           point.local() && !isLeaseHeld(point.term())
               ? OptionalLong.empty()
               : OptionalLong.of(point.ageMs(nanoTime.getAsLong()));
-      case ReadCondition.Bounded(ReadPoint point, long maxMs) -> {
+      case ReadCondition.Bounded(ConfirmedReadIndex point, long maxMs) -> {
         long age = point.ageMs(nanoTime.getAsLong());
         yield age <= maxMs ? OptionalLong.of(age) : OptionalLong.empty();
       }
@@ -172,7 +172,7 @@ final class ReadBarrier {
   private CompletableFuture<ReadCondition> bounded(
       int maxStalenessMs, Deadline deadline, boolean strict) {
     long maxMs = Integer.toUnsignedLong(maxStalenessMs);
-    ReadPoint cachedPoint = cached();
+    ConfirmedReadIndex cachedPoint = cached();
     if (!strict
         && cachedPoint != null
         && cachedPoint.index() <= state.applied().index()
@@ -195,7 +195,7 @@ final class ReadBarrier {
 
   private static CompletableFuture<ReadCondition> boundedReadFailure(
       long maxMs, Throwable failure) {
-    Throwable cause = Causes.of(failure);
+    Throwable cause = ExceptionCauses.of(failure);
     boolean leaderUnavailable =
         cause instanceof TimeoutException
             || (cause instanceof RequestException request
@@ -230,7 +230,7 @@ final class ReadBarrier {
     if (token.getIndex() > state.applied().index()) {
       // If the write that the client's consistency token refers to was lost, fail immediately
       // instead of waiting for its log index.
-      try (View view = state.view()) {
+      try (StateView view = state.view()) {
         checkInHistory(token, view);
       }
     }
@@ -238,11 +238,11 @@ final class ReadBarrier {
         CompletableFuture.completedFuture(new ReadCondition.AtToken(token)), deadline);
   }
 
-  private static void checkInHistory(ConsistencyToken token, View view) {
+  private static void checkInHistory(ConsistencyToken token, StateView view) {
     if (view.onHistory(token.getEpoch(), token.getTerm(), token.getIndex())) {
       return;
     }
-    String position = Terms.format(token.getTerm()) + ", index " + token.getIndex();
+    String position = TermFormat.format(token.getTerm()) + ", index " + token.getIndex();
     throw RequestException.of(
         ErrorCode.WRITE_LOST,
         Outcome.NOT_APPLIED,
@@ -270,9 +270,9 @@ final class ReadBarrier {
     return switch (condition) {
       case ReadCondition.Local _ -> Long.MAX_VALUE;
       case ReadCondition.AtToken(ConsistencyToken token) -> token.getTerm();
-      case ReadCondition.Confirmed(ReadPoint point) -> point.term();
-      case ReadCondition.Leased(ReadPoint point) -> point.term();
-      case ReadCondition.Bounded(ReadPoint point, long _) -> point.term();
+      case ReadCondition.Confirmed(ConfirmedReadIndex point) -> point.term();
+      case ReadCondition.Leased(ConfirmedReadIndex point) -> point.term();
+      case ReadCondition.Bounded(ConfirmedReadIndex point, long _) -> point.term();
     };
   }
 
@@ -281,14 +281,14 @@ final class ReadBarrier {
     return now.ready() && now.term() == term && lease.held(term).isPresent();
   }
 
-  private long stalenessBound(View view) {
-    ReadPoint point = cached();
+  private long stalenessBound(StateView view) {
+    ConfirmedReadIndex point = cached();
     return point != null && point.index() <= view.applied().index()
         ? point.ageMs(nanoTime.getAsLong())
         : -1;
   }
 
-  private ReadPoint updateCache(ReadPoint point) {
+  private ConfirmedReadIndex updateCache(ConfirmedReadIndex point) {
     CachedReadPoint before = cached;
     long generation = state.generation();
     // Concurrent updates may leave the older of two read indexes in the cache. This is safe,
@@ -301,7 +301,7 @@ final class ReadBarrier {
     return point;
   }
 
-  private @Nullable ReadPoint cached() {
+  private @Nullable ConfirmedReadIndex cached() {
     CachedReadPoint now = cached;
     return now != null && now.generation == state.generation() ? now.point : null;
   }

@@ -46,7 +46,7 @@ sealed interface ReadCondition {
   }
 
   /** Requires a read index for which leadership was confirmed after the read arrived. */
-  record Confirmed(ReadPoint point) implements ReadCondition {
+  record Confirmed(ConfirmedReadIndex point) implements ReadCondition {
     @Override
     public long index() {
       return point.index();
@@ -62,7 +62,7 @@ sealed interface ReadCondition {
    * Requires a read index that the leader issued under its lease after the read arrived. If this
    * node is the leader, it must still hold the lease after the view has been read.
    */
-  record Leased(ReadPoint point) implements ReadCondition {
+  record Leased(ConfirmedReadIndex point) implements ReadCondition {
     @Override
     public long index() {
       return point.index();
@@ -78,7 +78,7 @@ sealed interface ReadCondition {
    * Requires a read index that the leader confirmed at most {@code maxStalenessMs} before the read
    * finishes.
    */
-  record Bounded(ReadPoint point, long maxStalenessMs) implements ReadCondition {
+  record Bounded(ConfirmedReadIndex point, long maxStalenessMs) implements ReadCondition {
     @Override
     public long index() {
       return point.index();

@@ -13,7 +13,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Quorums;
 import io.quorate.server.transport.peer.PeerTransport;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class ReadIndex implements AutoCloseable {
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
   private final LeaderLease lease;
-  private final RoundCoalescer<ReadPoint> rounds = new RoundCoalescer<>(this::startRound);
+  private final RoundCoalescer<ConfirmedReadIndex> rounds = new RoundCoalescer<>(this::startRound);
   private final LeaseRenewal renewal;
 
   public ReadIndex(Consensus consensus, PeerTransport transport) {
@@ -76,7 +76,7 @@ public final class ReadIndex implements AutoCloseable {
    * with {@code UNAVAILABLE} if the leader is not ready or no majority responds within an election
    * timeout.
    */
-  CompletableFuture<ReadPoint> confirm() {
+  CompletableFuture<ConfirmedReadIndex> confirm() {
     return rounds.join();
   }
 
@@ -85,7 +85,7 @@ public final class ReadIndex implements AutoCloseable {
    * leader lease is still held after the index has been read. Otherwise confirms leadership with a
    * quorum first.
    */
-  CompletableFuture<ReadPoint> leased() {
+  CompletableFuture<ConfirmedReadIndex> leased() {
     renewal.markUsed();
     Leadership leadership = consensus.leadership();
     long index = consensus.acknowledgedIndex();
@@ -97,7 +97,7 @@ public final class ReadIndex implements AutoCloseable {
         .map(
             round ->
                 CompletableFuture.completedFuture(
-                    new ReadPoint(round.term(), index, round.asOfNanos(), true)))
+                    new ConfirmedReadIndex(round.term(), index, round.asOfNanos(), true)))
         .orElseGet(this::confirm);
   }
 
@@ -105,7 +105,7 @@ public final class ReadIndex implements AutoCloseable {
    * Returns the most recently confirmed read index of this term if it is less than an election
    * timeout old. Otherwise confirms leadership with a quorum to obtain a new one.
    */
-  CompletableFuture<ReadPoint> recent() {
+  CompletableFuture<ConfirmedReadIndex> recent() {
     renewal.markUsed();
     Leadership leadership = consensus.leadership();
     if (!leadership.ready()) {
@@ -122,7 +122,7 @@ public final class ReadIndex implements AutoCloseable {
 
   /** Handles a read index request from a follower or learner. */
   public CompletableFuture<ReadIndexReply> handle(ReadIndexRequest request) {
-    CompletableFuture<ReadPoint> point =
+    CompletableFuture<ConfirmedReadIndex> point =
         switch (request.getConsistency()) {
           case LINEARIZABLE -> confirm();
           case LEASE -> leased();
@@ -146,13 +146,14 @@ public final class ReadIndex implements AutoCloseable {
     renewal.close();
   }
 
-  private CompletableFuture<ReadPoint> startRound() {
+  private CompletableFuture<ConfirmedReadIndex> startRound() {
     Leadership leadership = consensus.leadership();
     if (!leadership.ready()) {
       return CompletableFuture.failedFuture(notReady(leadership));
     }
     long sent = nanoTime.getAsLong();
-    var point = new ReadPoint(leadership.term(), consensus.acknowledgedIndex(), sent, true);
+    var point =
+        new ConfirmedReadIndex(leadership.term(), consensus.acknowledgedIndex(), sent, true);
     Round round = new Round(point, consensus.membership(), consensus.replicas());
     round.start();
     return round.outcome;
@@ -165,7 +166,7 @@ public final class ReadIndex implements AutoCloseable {
                 .unconfirmedReason()
                 .orElse(
                     "this node was elected in "
-                        + Terms.format(leadership.term())
+                        + TermFormat.format(leadership.term())
                         + " and is not ready yet"))
         : notLeader("this node is not the leader");
   }
@@ -176,14 +177,14 @@ public final class ReadIndex implements AutoCloseable {
 
   /** Collects the responses of one leadership confirmation round. */
   private final class Round {
-    final CompletableFuture<ReadPoint> outcome = new CompletableFuture<>();
-    private final ReadPoint point;
+    final CompletableFuture<ConfirmedReadIndex> outcome = new CompletableFuture<>();
+    private final ConfirmedReadIndex point;
     private final Membership membership; // as of the start of this round
     private final Optional<ReplicaSet> replicas; // as of the start of this round
     private final Set<String> confirmed = new HashSet<>(); // guarded by this
     private final Set<String> candidates; // guarded by this
 
-    Round(ReadPoint point, Membership membership, Optional<ReplicaSet> replicas) {
+    Round(ConfirmedReadIndex point, Membership membership, Optional<ReplicaSet> replicas) {
       this.point = point;
       this.membership = membership;
       this.replicas = replicas;
@@ -228,9 +229,9 @@ public final class ReadIndex implements AutoCloseable {
                 "node "
                     + membership.nameOf(voter)
                     + " is at "
-                    + Terms.format(term)
+                    + TermFormat.format(term)
                     + ", but this node was the leader in "
-                    + Terms.format(point.term())));
+                    + TermFormat.format(point.term())));
       } else if (term < point.term()) {
         onFailure(voter, null);
       } else if (addConfirmation(voter)) {
@@ -249,7 +250,7 @@ public final class ReadIndex implements AutoCloseable {
         outcome.complete(point);
       } else {
         outcome.completeExceptionally(
-            notLeader("this node is no longer the leader of " + Terms.format(point.term())));
+            notLeader("this node is no longer the leader of " + TermFormat.format(point.term())));
       }
     }
 

@@ -62,7 +62,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private final StateAccess state;
   private final ResponseHeaders headers;
   final CursorTable cursors;
-  private final ReadFailures failures;
+  private final ReadErrorMapper failures;
 
   private final Executor executor;
 
@@ -125,7 +125,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     this.executor = executor;
     this.consensus = consensus;
     var readPoints =
-        new ReadPointResolver(
+        new ReadIndexResolver(
             consensus,
             readIndex,
             new RemoteReadIndex(consensus, transport, nanoTime),
@@ -134,7 +134,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     this.state = state;
     this.headers = new ResponseHeaders(consensus, nodeName);
     this.cursors = new CursorTable(state, consensus.self(), cursorLimits, nanoTime);
-    this.failures = new ReadFailures(state, onCorruption);
+    this.failures = new ReadErrorMapper(state, onCorruption);
   }
 
   /**
@@ -232,7 +232,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
           return serve(
               request.getOptions(),
               call,
-              new FirstPage.OfStream(
+              new FirstPageScan.OfStream(
                   ScanRange.of(consensus.groupId(), request), cursors, failures, call.memory()));
         });
   }
@@ -244,7 +244,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPage.OfRead(range, range.start(), request.getPin(), cursors, call.memory()));
+          new FirstPageScan.OfRead(range, range.start(), request.getPin(), cursors, call.memory()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (request.getRelease()) {
@@ -259,7 +259,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
         : serve(
             options,
             call,
-            new FirstPage.OfRead(range, token.resume(), request.getPin(), cursors, call.memory()));
+            new FirstPageScan.OfRead(
+                range, token.resume(), request.getPin(), cursors, call.memory()));
   }
 
   private static ReadReply pinnedPage(

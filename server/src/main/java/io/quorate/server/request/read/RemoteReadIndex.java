@@ -3,13 +3,13 @@ package io.quorate.server.request.read;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.UnreachablePrimary;
+import io.quorate.server.raft.UnreachablePrimaryError;
 import io.quorate.server.transport.peer.PeerConnectionException;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.util.Map;
@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * non-blocking.
  */
 final class RemoteReadIndex {
-  private record PendingRequest(String leader, CompletableFuture<ReadPoint> response) {}
+  private record PendingRequest(String leader, CompletableFuture<ConfirmedReadIndex> response) {}
 
   private final Consensus consensus;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
-  private final Map<Consistency, RoundCoalescer<ReadPoint>> rounds;
+  private final Map<Consistency, RoundCoalescer<ConfirmedReadIndex>> rounds;
   private final Set<PendingRequest> inFlight = ConcurrentHashMap.newKeySet();
 
   RemoteReadIndex(Consensus consensus, PeerTransport transport, LongSupplier nanoTime) {
@@ -53,16 +53,16 @@ final class RemoteReadIndex {
    *
    * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
-  CompletableFuture<ReadPoint> get(Consistency level) {
+  CompletableFuture<ConfirmedReadIndex> get(Consistency level) {
     return Objects.requireNonNull(rounds.get(level), level::name).join();
   }
 
-  private CompletableFuture<ReadPoint> send(Consistency level) {
+  private CompletableFuture<ConfirmedReadIndex> send(Consistency level) {
     Leadership leadership = consensus.leadership();
     if (leadership.leader().isEmpty() || leadership.leader().equals(consensus.self())) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable(
-              UnreachablePrimary.advice(consensus).orElse("no leader is known to this node")));
+              UnreachablePrimaryError.advice(consensus).orElse("no leader is known to this node")));
     }
     var pending = new PendingRequest(leadership.leader(), new CompletableFuture<>());
     inFlight.add(pending);
@@ -79,7 +79,7 @@ final class RemoteReadIndex {
             var reply = frame.getReadIndex();
             long age = reply.getConfirmedAgeMs() * 1_000_000;
             pending.response.complete(
-                new ReadPoint(reply.getTerm(), reply.getIndex(), sent - age, false));
+                new ConfirmedReadIndex(reply.getTerm(), reply.getIndex(), sent - age, false));
           } else {
             pending.response.completeExceptionally(toRequestException(pending.leader, failure));
           }
@@ -106,7 +106,7 @@ final class RemoteReadIndex {
   }
 
   private RequestException toRequestException(String leader, @Nullable Throwable failure) {
-    Throwable cause = failure == null ? null : Causes.of(failure);
+    Throwable cause = failure == null ? null : ExceptionCauses.of(failure);
     return switch (cause) {
       case RequestException request -> request;
       case PeerConnectionException e ->
@@ -115,7 +115,9 @@ final class RemoteReadIndex {
                   + consensus.membership().nameOf(leader)
                   + " did not return a read index: "
                   + e.getMessage()
-                  + UnreachablePrimary.advice(consensus).map(advice -> "; " + advice).orElse(""));
+                  + UnreachablePrimaryError.advice(consensus)
+                      .map(advice -> "; " + advice)
+                      .orElse(""));
       case null, default ->
           RequestException.unavailable("unexpected response to a read index request: " + cause);
     };

@@ -1,7 +1,7 @@
 package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.GroupIdCodec;
@@ -25,7 +25,7 @@ final class ResponseHeaders {
     this.nodeName = nodeName;
   }
 
-  ResponseHeader of(View view, ReadCondition condition, long stalenessMs) {
+  ResponseHeader of(StateView view, ReadCondition condition, long stalenessMs) {
     Leadership leadership = consensus.leadership();
     return ResponseHeader.newBuilder()
         .setNode(nodeName)

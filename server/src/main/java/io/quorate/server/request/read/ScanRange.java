@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.kv.ScanSlice;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
@@ -78,11 +78,11 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     }
   }
 
-  ScanSlice read(View view, Bytes from) {
+  ScanSlice read(StateView view, Bytes from) {
     return read(view, from, limit);
   }
 
-  ScanSlice read(View view, Bytes from, int maxRecords) {
+  ScanSlice read(StateView view, Bytes from, int maxRecords) {
     if (!end.isEmpty() && from.compareTo(end) >= 0) {
       return new ScanSlice(java.util.List.of(), Bytes.EMPTY);
     }

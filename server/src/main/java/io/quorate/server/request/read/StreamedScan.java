@@ -16,7 +16,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
   private final ScanRange range;
   private final ResponseHeader header;
   private final CursorTable.@Nullable Pin pin;
-  private final ReadFailures failures;
+  private final ReadErrorMapper failures;
   private boolean first = true; // the first page has been read but not yet returned
   private ScanSlice last;
   private int remaining;
@@ -31,7 +31,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
       ScanSlice firstPage,
       ResponseHeader header,
       CursorTable.@Nullable Pin pin,
-      ReadFailures failures) {
+      ReadErrorMapper failures) {
     this.range = range;
     this.header = header;
     this.pin = pin;

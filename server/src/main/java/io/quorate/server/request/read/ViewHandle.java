@@ -1,22 +1,22 @@
 package io.quorate.server.request.read;
 
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 
 /**
  * Owns the view of a single read, and closes it afterward unless {@link #keep} was called. Not
  * thread-safe.
  */
 final class ViewHandle implements AutoCloseable {
-  private final View view;
+  private final StateView view;
   private final long generation;
   private boolean kept;
 
-  ViewHandle(View view, long generation) {
+  ViewHandle(StateView view, long generation) {
     this.view = view;
     this.generation = generation;
   }
 
-  View view() {
+  StateView view() {
     return view;
   }
 

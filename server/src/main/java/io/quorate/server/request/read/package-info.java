@@ -4,7 +4,7 @@
  * <p>{@code ReadService} first asks {@code ReadBarrier} to turn the requested consistency level
  * into a {@code ReadCondition}: an index that the local state must have applied, and a check that
  * must still pass after the data has been read. The barrier gets the index from {@code
- * ReadPointResolver}, which uses {@code ReadIndex} on the leader (querying the voters' terms) and
+ * ReadIndexResolver}, which uses {@code ReadIndex} on the leader (querying the voters' terms) and
  * {@code RemoteReadIndex} on other nodes (querying the leader). The service then runs the {@code
  * Query} or scan on a snapshot of the local state, rechecks the condition, and adds the response
  * header. If the recheck fails, the read is retried once under a stricter condition. {@code

@@ -6,8 +6,8 @@ import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
@@ -198,7 +198,7 @@ public final class Proposer implements AutoCloseable {
     }
 
     private void fail(Throwable cause) {
-      future.completeExceptionally(Causes.of(cause));
+      future.completeExceptionally(ExceptionCauses.of(cause));
     }
 
     /**

@@ -9,8 +9,8 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
@@ -117,7 +117,7 @@ public final class WriteForwarder implements WriteApi {
                 .exceptionallyCompose(
                     failure ->
                         CompletableFuture.failedFuture(
-                            write.translateTimeout(Causes.of(failure)))));
+                            write.translateTimeout(ExceptionCauses.of(failure)))));
       }
     }
     attempt(batch);
@@ -236,7 +236,8 @@ public final class WriteForwarder implements WriteApi {
       @Nullable Throwable failure) {
     List<ForwardResult> results =
         response == null ? List.of() : response.getForwarded().getResultsList();
-    Throwable frameFailure = failure == null ? null : translateFailure(leader, Causes.of(failure));
+    Throwable frameFailure =
+        failure == null ? null : translateFailure(leader, ExceptionCauses.of(failure));
     List<ForwardedWrite> retryable = new ArrayList<>();
     for (int i = 0; i < frame.size(); i++) {
       ForwardedWrite write = frame.get(i);

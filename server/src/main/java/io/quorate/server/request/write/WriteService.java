@@ -9,8 +9,8 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
@@ -104,7 +104,7 @@ public final class WriteService implements WriteApi {
         ProposedCommand proposed = IdGenerator.assignId(validator.decode(write));
         if (currentRejection.isPresent()
             && (!currentRejection.get().growthOnly()
-                || SpaceGrowth.needsSpace(write.getOperation()))) {
+                || DiskUsageClassifier.needsSpace(write.getOperation()))) {
           throw RequestException.of(
               currentRejection.get().code(), Outcome.NOT_APPLIED, currentRejection.get().reason());
         }
@@ -156,7 +156,7 @@ public final class WriteService implements WriteApi {
         : holders.handle(
             (names, failure) -> {
               if (failure != null) {
-                throw withReply(Causes.of(failure), proposal, concern);
+                throw withReply(ExceptionCauses.of(failure), proposal, concern);
               }
               return replies.of(proposal, concern, names);
             });

@@ -38,7 +38,7 @@ public record WriteValidator(int valueBytes) {
     checkConcern(request.getConcern());
     try {
       var command = OperationCodec.decode(operation);
-      DeleteFilters.check(command);
+      DeleteFilterValidator.check(command);
       return new ProposedCommand(
           request.getSessionId(),
           request.getSequence(),

@@ -121,7 +121,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     if (lossReason.isEmpty()) {
       return stored;
     }
-    Path old = OldIdentities.of(root, stored.nodeId());
+    Path old = FormerIdentityArchive.of(root, stored.nodeId());
     LOG.warn(
         "Retiring node identity {}: {}. A node that has lost its log and votes must not vote again,"
             + " so it rejoins as a learner with a new identity and catches up. The old data is kept"
@@ -143,7 +143,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     if (stored.formed() != null || stored.previous() == null) {
       return stored;
     }
-    Path old = OldIdentities.of(root, stored.previous());
+    Path old = FormerIdentityArchive.of(root, stored.previous());
     Path file = old.resolve("node.json");
     if (!Files.exists(file)) {
       return stored;
@@ -261,14 +261,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       List<Path> directories = List.of(groups(), root.resolve("raft"), root.resolve("state"));
       // This node has never joined a group, so any data here was copied in by an operator.
       if (directories.stream().anyMatch(DataDirectory::holdsData)) {
-        moveAside(root, OldIdentities.of(root, nodeId()));
+        moveAside(root, FormerIdentityArchive.of(root, nodeId()));
       }
       for (Path directory : directories) {
         DurableFiles.deleteTree(directory);
       }
     }
     DurableFiles.createDirectories(groups());
-    OldIdentities.prune(root);
+    FormerIdentityArchive.prune(root);
     // A previous process may have been killed after replacing node.json but before fsyncing the
     // directory. Fsync now, so that a ballot promised in that file is durable.
     DurableFiles.sync(root);

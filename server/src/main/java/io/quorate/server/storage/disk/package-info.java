@@ -1,8 +1,9 @@
 /**
- * Monitors a node's disk resources: free space ({@link io.quorate.server.storage.disk.DiskGuard}),
- * stalled or failing writes ({@link io.quorate.server.storage.disk.DiskWatchdog}) and file
- * descriptors ({@link io.quorate.server.storage.disk.OpenFiles}). These classes only detect
- * problems; their listeners decide how the node reacts.
+ * Monitors a node's disk resources: free space ({@link
+ * io.quorate.server.storage.disk.DiskSpaceMonitor}), stalled or failing writes ({@link
+ * io.quorate.server.storage.disk.DiskWatchdog}) and file descriptors ({@link
+ * io.quorate.server.storage.disk.FileDescriptorBudget}). These classes only detect problems; their
+ * listeners decide how the node reacts.
  */
 @NullMarked
 package io.quorate.server.storage.disk;

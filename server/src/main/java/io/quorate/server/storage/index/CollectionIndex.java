@@ -5,7 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.DocumentChanges;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,13 +167,13 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * Returns up to {@code limit} keys from the state that follow {@code after}, or the first keys if
    * it is null.
    */
-  abstract List<Bytes> keys(View view, @Nullable Bytes after, int limit);
+  abstract List<Bytes> keys(StateView view, @Nullable Bytes after, int limit);
 
   /**
    * Updates the index entry of a key to match the state, and records any change in {@link
    * #unrefreshedKeys}.
    */
-  abstract void reindex(View view, Bytes key) throws IOException;
+  abstract void reindex(StateView view, Bytes key) throws IOException;
 
   abstract C auxiliaryData(DirectoryReader of);
 
@@ -248,7 +248,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * Makes the index follow the node's data after that data has been opened or replaced. Returns
    * false if the data is still older than the index, in which case the caller must retry later.
    */
-  boolean attach(View view, long stateGeneration) throws IOException {
+  boolean attach(StateView view, long stateGeneration) throws IOException {
     if (stateGeneration == generation) {
       return true;
     }
@@ -294,7 +294,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /** Starts a sweep that reindexes all keys, because the changed keys are unknown. */
-  private void startSweep(View view) throws IOException {
+  private void startSweep(StateView view) throws IOException {
     LOG.info("scanning all documents for the index in {}", directory);
     unpublish();
     hasGap = false;
@@ -316,7 +316,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    *
    * @return whether more work should follow immediately
    */
-  boolean step(View view) throws IOException {
+  boolean step(StateView view) throws IOException {
     if (hasGap) {
       startSweep(view);
     }
@@ -383,7 +383,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   /**
    * Reindexes the next batch of keys from the state, along with the indexed keys in the same range.
    */
-  private void continueSweep(View view) throws IOException {
+  private void continueSweep(StateView view) throws IOException {
     List<Bytes> next = keys(view, lastSweptKey, BATCH_SIZE);
     var known = new HashSet<>(next);
     Terms terms = MultiTerms.getTerms(reader, KEY);
@@ -421,7 +421,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * Indexes the next batch of pending documents. They remain pending until the reader has been
    * refreshed.
    */
-  private void indexPending(View view) throws IOException {
+  private void indexPending(StateView view) throws IOException {
     long startNanos = System.nanoTime();
     int done = 0;
     long next = lastReadChange + 1;
@@ -549,7 +549,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       var links = new ArrayList<Path>();
       for (String each : commit.getFileNames()) {
         Path link = target.resolve(prefix + each);
-        ReceivedIndexes.link(directory.resolve(each), link);
+        SnapshotIndexFiles.link(directory.resolve(each), link);
         links.add(link);
       }
       return links;

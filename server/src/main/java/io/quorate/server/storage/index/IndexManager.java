@@ -3,12 +3,12 @@ package io.quorate.server.storage.index;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.TermIndex;
 import io.quorate.document.IndexedContent;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.Niceness;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.ThreadPriority;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
@@ -74,7 +74,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
 
   private final Kind<T, I> kind;
   private final Path directory;
-  private final ReceivedIndexes received;
+  private final SnapshotIndexFiles received;
   private final StateAccess state;
   private final BooleanSupplier diskIsFull;
   private final Map<Long, I> indexes = new ConcurrentHashMap<>();
@@ -135,7 +135,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       Consumer<CorruptStateException> onCorruption) {
     this.kind = kind;
     this.directory = groupDirectory.resolve(kind.name);
-    this.received = new ReceivedIndexes(groupDirectory, kind.name);
+    this.received = new SnapshotIndexFiles(groupDirectory, kind.name);
     this.state = state;
     this.diskIsFull = diskIsFull;
     this.onCorruption = onCorruption;
@@ -190,7 +190,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     indexes.forEach(
         (collection, index) -> {
           try {
-            links.add(index.link(target, ReceivedIndexes.name(kind.name, collection, "")));
+            links.add(index.link(target, SnapshotIndexFiles.name(kind.name, collection, "")));
           } catch (IOException e) { // for example, it is being closed
             LOG.warn(
                 "cannot send the {} index of collection {}: {}",
@@ -212,10 +212,10 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     if (kind.isLowPriority
         && !isPriorityLowered
         && !indexes.isEmpty()) { // most nodes have no index
-      worker.execute(Niceness::lower);
+      worker.execute(ThreadPriority::lower);
       isPriorityLowered = true;
     }
-    try (View view = state.view()) {
+    try (StateView view = state.view()) {
       if (state.generation() != current.generation) {
         return; // a checkpoint has just replaced the data
       }
@@ -238,7 +238,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Advances all indexes toward the given view. Returns true if no work remains until the state
    * changes.
    */
-  private boolean catchUp(View view, long generation, boolean shouldReconcile) throws IOException {
+  private boolean catchUp(StateView view, long generation, boolean shouldReconcile)
+      throws IOException {
     if (shouldReconcile) {
       lastReconcileNanos = System.nanoTime(); // on failure, retry in a second
     }
@@ -276,7 +277,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Reads the change log once for all indexes, since most of its records are unrelated key-value
    * changes.
    */
-  private void readChanges(View view, Collection<I> all) {
+  private void readChanges(StateView view, Collection<I> all) {
     while (true) {
       long next =
           all.stream()

@@ -1,7 +1,7 @@
 package io.quorate.server.storage.index;
 
 import io.quorate.command.TermIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -82,7 +82,7 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
    * Returns the position to record once the index contains all changes up to {@code upTo}, with
    * content read from the given view of the data.
    */
-  IndexPosition at(View view, long upTo) {
+  IndexPosition at(StateView view, long upTo) {
     return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied(), scale);
   }
 
@@ -105,12 +105,12 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
    * Returns whether the view is at least as recent as this position. A state that is replaying its
    * log may not be yet.
    */
-  boolean isReachedBy(View view) {
+  boolean isReachedBy(StateView view) {
     return view.applied().index() >= applied.index() && view.operations() >= asOf;
   }
 
   /** Returns false if the view's history has diverged and no longer contains this position. */
-  boolean isInHistoryOf(View view) {
+  boolean isInHistoryOf(StateView view) {
     return view.onHistory(epoch, applied.term(), applied.index());
   }
 }

@@ -125,7 +125,7 @@ public final class SearchIndexes implements AutoCloseable {
 
   /** Returns whether a file received in a full sync is an index file created by {@link #link}. */
   public static boolean isIndexFile(String name) {
-    return ReceivedIndexes.isIndexFileName(name);
+    return SnapshotIndexFiles.isIndexFileName(name);
   }
 
   /**
@@ -137,7 +137,7 @@ public final class SearchIndexes implements AutoCloseable {
    */
   public static void receive(Path from, Path groupDirectory) {
     try {
-      ReceivedIndexes.unpack(from, groupDirectory);
+      SnapshotIndexFiles.unpack(from, groupDirectory);
     } catch (IOException e) {
       LOG.warn("cannot use the indexes received in a full sync; they will be rebuilt", e);
     }

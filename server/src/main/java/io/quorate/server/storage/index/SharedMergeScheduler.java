@@ -1,6 +1,6 @@
 package io.quorate.server.storage.index;
 
-import io.quorate.server.concurrent.Niceness;
+import io.quorate.server.concurrent.ThreadPriority;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -25,7 +25,7 @@ final class SharedMergeScheduler extends ConcurrentMergeScheduler {
 
   @Override
   protected void doMerge(MergeSource source, MergePolicy.OneMerge merge) throws IOException {
-    Niceness.lower();
+    ThreadPriority.lower();
     boolean locked = acquireMergeLock(merge);
     try {
       super.doMerge(source, merge);

@@ -6,7 +6,7 @@ import io.quorate.command.Bytes;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.TextFields;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.store.RecordHasher;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,13 +71,13 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   }
 
   @Override
-  List<Bytes> keys(View view, @Nullable Bytes after, int limit) {
+  List<Bytes> keys(StateView view, @Nullable Bytes after, int limit) {
     String last = after == null ? null : after.utf8();
     return view.read(state -> texts.ids(state, last, limit)).stream().map(Bytes::utf8).toList();
   }
 
   @Override
-  void reindex(View view, Bytes id) throws IOException {
+  void reindex(StateView view, Bytes id) throws IOException {
     SortedMap<String, List<String>> current = view.read(state -> texts.texts(state, id.utf8()));
     if (current.isEmpty()) {
       writer.deleteDocuments(term(id));

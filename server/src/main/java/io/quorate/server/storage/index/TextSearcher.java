@@ -59,20 +59,20 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
       Runnable pause) {
     var query = TextQueryBuilder.of(request);
     try (DirectoryReader current = indexInMemory(request.analyzer(), changed, texts, pause)) {
-      var segments = new ArrayList<LiveSearcher.Segment>();
+      var segments = new ArrayList<LiveDocsSearcher.Segment>();
       var readers = new ArrayList<IndexReader>();
       if (index != null) {
         readers.add(index.reader());
         for (LiveTermStatistics each : index.auxiliaryData()) {
-          segments.add(new LiveSearcher.Segment(each, each.find(changed)));
+          segments.add(new LiveDocsSearcher.Segment(each, each.find(changed)));
         }
       }
       readers.add(current);
       for (LeafReaderContext each : current.leaves()) {
-        segments.add(new LiveSearcher.Segment(LiveTermStatistics.of(each.reader())));
+        segments.add(new LiveDocsSearcher.Segment(LiveTermStatistics.of(each.reader())));
       }
       try (var all = new MultiReader(readers.toArray(IndexReader[]::new), false)) {
-        return new LiveSearcher(all, segments, pause).topHits(query, limit, filter);
+        return new LiveDocsSearcher(all, segments, pause).topHits(query, limit, filter);
       }
     } catch (IOException e) {
       onDamaged.run();

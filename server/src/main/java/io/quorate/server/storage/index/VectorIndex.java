@@ -4,7 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.store.Hash128;
 import java.io.IOException;
@@ -95,7 +95,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   }
 
   @Override
-  List<Bytes> keys(View view, @Nullable Bytes after, int limit) {
+  List<Bytes> keys(StateView view, @Nullable Bytes after, int limit) {
     Hash128 last = after == null ? null : hash(after);
     return view.read(state -> vectors.list(state, last, limit)).stream()
         .map(hash -> Bytes.wrap(hash.bytes()))
@@ -107,7 +107,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   }
 
   @Override
-  void reindex(View view, Bytes key) throws IOException {
+  void reindex(StateView view, Bytes key) throws IOException {
     List<Bytes> holders = view.read(state -> vectors.documentIds(state, hash(key), 2));
     boolean isIndexed = contains(key);
     if (holders.isEmpty()) {

@@ -3,7 +3,7 @@ package io.quorate.server.storage.state;
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.api.RequestException;
 import io.quorate.store.StateReplacedException;
 import java.time.Duration;
@@ -254,7 +254,7 @@ public final class LocalState implements StateAccess {
   }
 
   @Override
-  public View view() {
+  public StateView view() {
     String halted = haltReason;
     if (halted != null) {
       throw rejection(halted);

@@ -2,7 +2,7 @@ package io.quorate.server.storage.state;
 
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import java.util.concurrent.CompletableFuture;
 
 /** Provides read access to this node's copy of the state machine's data. */
@@ -11,7 +11,7 @@ public interface StateAccess {
    * Returns a consistent view of the current state, which the caller must close. Throws {@code
    * RequestException} if the node has halted or its state is being replaced.
    */
-  View view();
+  StateView view();
 
   TermIndex applied();
 

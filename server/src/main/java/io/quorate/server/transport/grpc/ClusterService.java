@@ -233,7 +233,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         () -> {
           try {
             String message =
-                node.configurator().apply(ReplicationFields.toJson(settings)).message();
+                node.configurator().apply(ReplicationSettingsMapper.toJson(settings)).message();
             return CompletableFuture.completedFuture(
                 ReplicationConfigured.newBuilder().setMessage(message).build());
           } catch (ConfigException e) {

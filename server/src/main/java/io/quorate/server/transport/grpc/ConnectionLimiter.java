@@ -7,18 +7,18 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
-import io.quorate.server.storage.disk.OpenFiles;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 
 /**
  * A plaintext protocol negotiator that limits the number of connections to the file descriptor
- * budget of {@link OpenFiles}. This is a negotiator because gRPC has no public API that exposes a
- * connection before the client has sent data.
+ * budget of {@link FileDescriptorBudget}. This is a negotiator because gRPC has no public API that
+ * exposes a connection before the client has sent data.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
   private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
-  private final OpenFiles files;
+  private final FileDescriptorBudget files;
 
-  ConnectionLimiter(OpenFiles files) {
+  ConnectionLimiter(FileDescriptorBudget files) {
     this.files = files;
   }
 
@@ -58,7 +58,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
           () -> {
             var _ = context.close();
           };
-      files.onAccepted(OpenFiles.Caller.CLIENT, close);
+      files.onAccepted(FileDescriptorBudget.Caller.CLIENT, close);
       var _ = context.channel().closeFuture().addListener(closed -> files.onActiveOrClosed(close));
     }
 

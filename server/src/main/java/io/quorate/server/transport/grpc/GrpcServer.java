@@ -12,7 +12,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.storage.disk.OpenFiles;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 import io.quorate.server.transport.rpc.GroupHeader;
 import io.quorate.server.transport.rpc.StatusMapper;
 import java.io.IOException;
@@ -83,9 +83,9 @@ public final class GrpcServer {
     this.groupHeader = new GroupHeader(errors);
     this.server =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
-            .protocolNegotiator(new ConnectionLimiter(OpenFiles.ofThisProcess()))
+            .protocolNegotiator(new ConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
             .fallbackHandlerRegistry(registry)
-            .addStreamTracerFactory(InboundLimit.FACTORY)
+            .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             .intercept(new RemoteAddressInterceptor())
             .intercept(groupHeader)
             .addService(health.getHealthService())

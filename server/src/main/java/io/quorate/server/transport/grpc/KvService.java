@@ -76,9 +76,15 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     List<ServerMethodDefinition<?, ?>> methods =
         List.of(
             bind(KvGrpc.getStreamMethod(), this::stream),
-            bind(KvGrpc.getWriteMethod(), reply -> new SingleRequest<>(reply, errors, this::write)),
-            bind(KvGrpc.getReadMethod(), reply -> new SingleRequest<>(reply, errors, this::read)),
-            bind(KvGrpc.getScanMethod(), pages -> new SingleRequest<>(pages, errors, this::scan)));
+            bind(
+                KvGrpc.getWriteMethod(),
+                reply -> new SingleRequestCall<>(reply, errors, this::write)),
+            bind(
+                KvGrpc.getReadMethod(),
+                reply -> new SingleRequestCall<>(reply, errors, this::read)),
+            bind(
+                KvGrpc.getScanMethod(),
+                pages -> new SingleRequestCall<>(pages, errors, this::scan)));
     var descriptor =
         ServiceDescriptor.newBuilder(KvGrpc.SERVICE_NAME)
             .setSchemaDescriptor(KvGrpc.getServiceDescriptor().getSchemaDescriptor());
@@ -108,21 +114,21 @@ public final class KvService implements NonBlockingService, AutoCloseable {
             streams::remove);
     streams.add(stream);
     stream.open();
-    InboundLimit.onExceeded(stream::abort);
+    InboundMemoryLimit.onExceeded(stream::abort);
     if (closed) { // close() may have missed this stream
       stream.drain();
     }
     return stream;
   }
 
-  private void write(ByteString encoded, SingleRequest<WriteReply> exchange) {
+  private void write(ByteString encoded, SingleRequestCall<WriteReply> exchange) {
     var request =
         RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
     RequestContext context = requestContext(request.getTimeoutMs(), exchange.memory());
     exchange.reply(writes.writeAll(List.of(request), context, Futures.eventLoop()).getFirst());
   }
 
-  private void read(ByteString encoded, SingleRequest<ReadReply> exchange) {
+  private void read(ByteString encoded, SingleRequestCall<ReadReply> exchange) {
     var request =
         RequestDecoder.decode(encoded, ReadRequest.getDefaultInstance(), exchange.memory());
     exchange.reply(
@@ -130,7 +136,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
             request, requestContext(request.getOptions().getTimeoutMs(), exchange.memory())));
   }
 
-  private void scan(ByteString encoded, SingleRequest<ScanPage> exchange) {
+  private void scan(ByteString encoded, SingleRequestCall<ScanPage> exchange) {
     var request =
         RequestDecoder.decode(encoded, ScanRequest.getDefaultInstance(), exchange.memory());
     RequestContext context = requestContext(request.getOptions().getTimeoutMs(), exchange.memory());

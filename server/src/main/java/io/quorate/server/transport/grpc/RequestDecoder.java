@@ -7,7 +7,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
-import io.quorate.command.DecodedSize;
+import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Request;
 import io.quorate.server.api.RequestException;
@@ -62,13 +62,14 @@ final class RequestDecoder {
   static <T extends Message> T decode(
       ByteString encoded, T type, RequestMemory.Reservation memory) {
     try {
-      long objects = DecodedSize.objects(type.getDescriptorForType(), encoded.newCodedInput());
+      long objects =
+          DecodedSizeEstimator.objects(type.getDescriptorForType(), encoded.newCodedInput());
       if (objects > MAX_OBJECTS) {
         throw RequestException.tooLarge(
             "request has %d fields and values, but at most %d are allowed; split it into smaller requests"
                 .formatted(objects, MAX_OBJECTS));
       }
-      memory.grow(2L * encoded.size() + objects * DecodedSize.OBJECT_BYTES);
+      memory.grow(2L * encoded.size() + objects * DecodedSizeEstimator.OBJECT_BYTES);
       return (T) type.getParserForType().parseFrom(encoded);
     } catch (IOException e) {
       throw malformed(e);

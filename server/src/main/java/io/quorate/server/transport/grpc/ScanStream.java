@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScanStream {
   private final ServerCallStreamObserver<ScanPage> pages;
-  private final SingleRequest<ScanPage> exchange;
+  private final SingleRequestCall<ScanPage> exchange;
   private final StatusMapper errors;
   private final Duration idleTimeout;
   private final SerialTask task = new SerialTask(Futures.SCANS, this::step);
@@ -33,7 +33,7 @@ final class ScanStream {
   // Accessed only from step().
   private boolean unpinned;
 
-  ScanStream(SingleRequest<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
+  ScanStream(SingleRequestCall<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
     this.exchange = exchange;
     this.pages = exchange.stream(task::signal, this::cancel);
     this.errors = errors;

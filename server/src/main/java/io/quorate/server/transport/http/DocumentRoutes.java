@@ -22,9 +22,9 @@ import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.DocumentJson;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.Futures;
@@ -522,7 +522,7 @@ final class DocumentRoutes {
    * outcome is reported as UNKNOWN.
    */
   private static Throwable deleteFailure(long deletedBefore, Throwable failure) {
-    if (!(Causes.of(failure) instanceof RequestException cause)) {
+    if (!(ExceptionCauses.of(failure) instanceof RequestException cause)) {
       return failure;
     }
     var error = cause.error();

@@ -2,7 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.transport.rpc.StatusMapper;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ final class HttpErrors {
       String error, String code, String outcome, @Nullable String node, @Nullable String leader) {}
 
   HttpReply toReply(Throwable failure) {
-    Throwable cause = Causes.of(failure);
+    Throwable cause = ExceptionCauses.of(failure);
     if (cause instanceof HttpException rejection) {
       return HttpReply.json(
           rejection.status(),

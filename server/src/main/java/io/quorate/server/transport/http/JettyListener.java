@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.server.api.StartupException;
-import io.quorate.server.storage.disk.OpenFiles;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
@@ -19,7 +19,7 @@ final class JettyListener implements AutoCloseable {
    * The connection limit, which keeps HTTP clients from exhausting the process's file descriptors.
    */
   private static final int MAX_CONNECTIONS =
-      Math.toIntExact(Math.min(1000, OpenFiles.ofThisProcess().limit() / 16));
+      Math.toIntExact(Math.min(1000, FileDescriptorBudget.ofThisProcess().limit() / 16));
 
   /**
    * The maximum size of the request line and headers. A 4 KiB key can take three times that space

@@ -12,7 +12,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import java.util.Base64;
@@ -147,11 +147,11 @@ final class KeyRoutes {
         ? failure
         : RequestException.unavailable(
             "the key was not set because the lease for its ttl could not be confirmed: "
-                + Causes.of(failure).getMessage());
+                + ExceptionCauses.of(failure).getMessage());
   }
 
   private static boolean isNotApplied(Throwable failure) {
-    return Causes.of(failure) instanceof RequestException rejection
+    return ExceptionCauses.of(failure) instanceof RequestException rejection
         && rejection.error().getOutcome() == Outcome.NOT_APPLIED;
   }
 

@@ -10,7 +10,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -101,7 +101,7 @@ record KvRequests(Supplier<KvApi> api, BooleanSupplier isVoter) {
   }
 
   private boolean shouldRetry(Throwable failure, RequestContext context) {
-    if (!(Causes.of(failure) instanceof RequestException rejected)
+    if (!(ExceptionCauses.of(failure) instanceof RequestException rejected)
         || rejected.error().getOutcome() != Outcome.NOT_APPLIED
         || context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
       return false;

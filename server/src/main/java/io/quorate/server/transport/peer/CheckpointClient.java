@@ -69,7 +69,7 @@ public final class CheckpointClient implements CheckpointSource {
               .withDeadlineAfter(OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .checkpointOpen(request));
     } catch (StatusException e) {
-      throw CheckpointStatus.fromWire(e);
+      throw PeerErrorCodec.fromWire(e);
     } catch (IllegalArgumentException e) {
       throw new IOException("invalid checkpoint manifest from " + address, e);
     }
@@ -112,7 +112,7 @@ public final class CheckpointClient implements CheckpointSource {
         return Optional.ofNullable(call.read(chunkTimeout.toMillis(), TimeUnit.MILLISECONDS))
             .map(CheckpointCodec::fromWire);
       } catch (StatusException e) {
-        throw CheckpointStatus.fromWire(e);
+        throw PeerErrorCodec.fromWire(e);
       } catch (TimeoutException e) {
         throw new IOException("no checkpoint chunk received within " + chunkTimeout, e);
       } catch (InterruptedException e) {

@@ -114,14 +114,14 @@ public final class CheckpointEndpoints implements Closeable {
             try {
               call.run();
             } catch (InterruptedException e) {
-              reply.onError(CheckpointStatus.toWire(RequestException.unavailable("shutting down")));
+              reply.onError(PeerErrorCodec.toWire(RequestException.unavailable("shutting down")));
             } catch (IOException | RuntimeException e) {
-              reply.onError(CheckpointStatus.toWire(e));
+              reply.onError(PeerErrorCodec.toWire(e));
             }
           });
     } catch (RejectedExecutionException e) {
       reply.onError(
-          CheckpointStatus.toWire(
+          PeerErrorCodec.toWire(
               RequestException.overloaded(
                   RETRY_AFTER_MS, "too many concurrent checkpoint calls; retry later")));
     }
@@ -155,7 +155,7 @@ public final class CheckpointEndpoints implements Closeable {
         long remainingNanos = deadline - System.nanoTime();
         if (remainingNanos <= 0) {
           call.onError(
-              CheckpointStatus.toWire(
+              PeerErrorCodec.toWire(
                   RequestException.unavailable(
                       "the checkpoint receiver read nothing for " + STALL_TIMEOUT)));
           return false;

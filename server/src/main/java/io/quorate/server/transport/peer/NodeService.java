@@ -148,7 +148,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         rejected = dispatcher.isEmpty();
         if (rejected) {
           onUnknownGroup.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
-          replies.onError(CheckpointStatus.toWire(rejection(frame)));
+          replies.onError(PeerErrorCodec.toWire(rejection(frame)));
         } else {
           delegate = dispatcher.get().serve(replies);
         }

@@ -67,7 +67,7 @@ final class PeerConnection {
   private final String peer;
   private final String address;
   private final Dialer dialer;
-  private final GroupFrames frames;
+  private final PeerFrameIdentity frames;
   private final Supplier<PeerHello> hello;
   private final PeerConnectionListener listener;
   private final Executor sender;
@@ -105,7 +105,7 @@ final class PeerConnection {
       String peer,
       String address,
       Dialer dialer,
-      GroupFrames frames,
+      PeerFrameIdentity frames,
       Supplier<PeerHello> hello,
       PeerConnectionListener listener,
       Executor sender,

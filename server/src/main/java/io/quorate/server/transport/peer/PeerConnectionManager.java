@@ -41,7 +41,7 @@ public final class PeerConnectionManager
   private final Dialer dialer;
   private final Duration reconnectDelay;
   private final Logger log;
-  private final GroupFrames frames;
+  private final PeerFrameIdentity frames;
   private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
   /**
@@ -81,7 +81,7 @@ public final class PeerConnectionManager
     this.reconnectDelay = reconnectDelay;
     this.consensus = consensus;
     this.dialer = dialer;
-    this.frames = GroupFrames.of(consensus.groupId());
+    this.frames = PeerFrameIdentity.of(consensus.groupId());
     this.sweepTask = ticker.register(this::sweep);
   }
 

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.command.DecodedSize;
+import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
@@ -58,7 +58,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   private final Map<KindCase, RequestHandler> requests = new EnumMap<>(KindCase.class);
   private final Map<KindCase, BiConsumer<String, PeerFrame>> notifications =
       new EnumMap<>(KindCase.class);
-  private final GroupFrames frames;
+  private final PeerFrameIdentity frames;
 
   private final Set<ServedStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -76,7 +76,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   public PeerRequestDispatcher(Consensus consensus, BooleanSupplier healthy) {
     this.consensus = consensus;
     this.healthy = healthy;
-    this.frames = GroupFrames.of(consensus.groupId());
+    this.frames = PeerFrameIdentity.of(consensus.groupId());
     onRequest(KindCase.TERM_REQUEST, (_, _) -> CompletableFuture.completedFuture(term()));
   }
 
@@ -235,7 +235,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     }
 
     private void reject(RequestException reason) {
-      terminate(CheckpointStatus.toWire(reason));
+      terminate(PeerErrorCodec.toWire(reason));
     }
 
     private void terminate(StatusException status) {
@@ -317,7 +317,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
    */
   private static long heapBytes(WriteRequest write) {
     return 2L * write.getSerializedSize()
-        + 2L * DecodedSize.OBJECT_BYTES * WriteApi.metadataValues(write.getOperation());
+        + 2L * DecodedSizeEstimator.OBJECT_BYTES * WriteApi.metadataValues(write.getOperation());
   }
 
   /**

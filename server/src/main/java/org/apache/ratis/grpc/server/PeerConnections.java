@@ -1,6 +1,6 @@
 package org.apache.ratis.grpc.server;
 
-import io.quorate.server.raft.ratis.workaround.PrivateField;
+import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Queue;
@@ -47,7 +47,7 @@ public final class PeerConnections {
    */
   public PeerConnections(RaftServer server, boolean compress) {
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
-    PrivateField.<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
+    PrivateFieldAccessor.<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
         connections,
         PeerProxyMap.class,
         "createProxy",
@@ -68,7 +68,7 @@ public final class PeerConnections {
    */
   private static GrpcServerProtocolClient configure(
       GrpcServerProtocolClient client, boolean compress, LongAdder sent) {
-    PrivateField.<RaftServerProtocolServiceStub>replace(
+    PrivateFieldAccessor.<RaftServerProtocolServiceStub>replace(
         client,
         GrpcServerProtocolClient.class,
         "asyncStub",
@@ -143,7 +143,7 @@ public final class PeerConnections {
   public void closeAll() {
     for (GrpcServerProtocolClient client : clients) {
       Stream.of("channel", "hbChannel")
-          .map(field -> PrivateField.read(client, GrpcServerProtocolClient.class, field))
+          .map(field -> PrivateFieldAccessor.read(client, GrpcServerProtocolClient.class, field))
           .flatMap(Stream::ofNullable)
           .forEach(channel -> ((ManagedChannel) channel).shutdownNow());
     }

@@ -1,9 +1,9 @@
 package org.apache.ratis.server.impl;
 
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
-import io.quorate.server.raft.ratis.log.LoggedEntries;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.server.raft.ratis.log.TruncationMarker;
-import io.quorate.server.raft.ratis.workaround.PrivateField;
+import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ public final class DurableStorage {
     // left entries only in the page cache.
     DurableFiles.syncAll(directory);
     DurableMetadataFile.install(division.getRaftStorage());
-    PrivateField.<MemoizedSupplier<RaftLog>>replace(
+    PrivateFieldAccessor.<MemoizedSupplier<RaftLog>>replace(
         ((RaftServerImpl) division).getState(),
         ServerState.class,
         "log",
@@ -56,7 +56,7 @@ public final class DurableStorage {
   private static void discardLogBehindState(RaftServer.Division division, Path directory) {
     SnapshotInfo state = division.getStateMachine().getLatestSnapshot();
     try {
-      if (state != null && LoggedEntries.end(directory).index() < state.getIndex()) {
+      if (state != null && OfflineLogEditor.end(directory).index() < state.getIndex()) {
         LogSegmentFile.deleteAll(directory);
       }
     } catch (IOException e) {

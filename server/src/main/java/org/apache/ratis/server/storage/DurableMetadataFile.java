@@ -1,6 +1,6 @@
 package org.apache.ratis.server.storage;
 
-import io.quorate.server.raft.ratis.workaround.PrivateField;
+import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;
@@ -28,8 +28,8 @@ public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
         new DurableMetadataFile(
             ((RaftStorageImpl) storage).getStorageDir().getMetaFile(),
             storage.getMetadataFile().getMetadata());
-    PrivateField.<AtomicReference<RaftStorageMetadataFileImpl>>replace(
-        PrivateField.of(storage, "metaFile"),
+    PrivateFieldAccessor.<AtomicReference<RaftStorageMetadataFileImpl>>replace(
+        PrivateFieldAccessor.of(storage, "metaFile"),
         RaftStorageImpl.MetaFile.class,
         "ref",
         _ -> new AtomicReference<>(replacement));

@@ -21,23 +21,23 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.EntryVersions;
 import io.quorate.server.cluster.FakeNetwork;
 import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
-import io.quorate.server.cluster.RemoteCluster;
+import io.quorate.server.cluster.LogEntryVersions;
+import io.quorate.server.cluster.PeerAdminClient;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.FailureReport;
 import io.quorate.server.cluster.election.FakeElectionSignals;
-import io.quorate.server.cluster.election.LeadershipIntents;
 import io.quorate.server.cluster.election.LeadershipTransfer;
+import io.quorate.server.cluster.election.StepDownAnnouncements;
 import io.quorate.server.cluster.election.TransferTargets;
+import io.quorate.server.cluster.membership.MemberRegistrar;
 import io.quorate.server.cluster.membership.MembershipAdmin;
+import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.PeerHealth;
-import io.quorate.server.cluster.membership.Reconfiguration;
-import io.quorate.server.cluster.membership.Registration;
 import io.quorate.server.cluster.status.StatusProbe;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.raft.Leadership;
@@ -70,11 +70,12 @@ class ClusterAdminTest {
                 NodeStatus.newBuilder().setState("running").setLeaderReady(true).build());
     LeadershipTransfer leadershipTransfer =
         new LeadershipTransfer(raft, new TransferTargets(raft, health, probe), intents::add);
-    Reconfiguration reconfiguration = new Reconfiguration(raft);
-    Registration registration = new Registration(raft, registry, registry, health, () -> self);
+    MembershipChanger reconfiguration = new MembershipChanger(raft);
+    MemberRegistrar registration =
+        new MemberRegistrar(raft, registry, registry, health, () -> self);
     MembershipReconciler reconciler =
         new MembershipReconciler(
-            raft, reconfiguration, registration, health, registry, new EntryVersions(() -> 1));
+            raft, reconfiguration, registration, health, registry, new LogEntryVersions(() -> 1));
     return new ClusterAdmin(
         raft,
         new StatusService("c", raft, NodeStatus::getDefaultInstance, probe),
@@ -83,7 +84,7 @@ class ClusterAdminTest {
             registry,
             registry,
             new FakeElectionSignals(),
-            new LeadershipIntents(),
+            new StepDownAnnouncements(),
             (former, term) -> FailureReport.NONE,
             InstantSource.system(),
             Runnable::run),
@@ -95,7 +96,7 @@ class ClusterAdminTest {
             ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build());
   }
 
-  private final class Remote implements RemoteCluster {
+  private final class Remote implements PeerAdminClient {
     private <T> CompletableFuture<T> sent(String action, String address, boolean marked, T reply) {
       assertTrue(marked, "a forwarded call is marked");
       forwarded.add(action + " to " + address);

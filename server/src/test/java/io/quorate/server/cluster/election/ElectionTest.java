@@ -43,7 +43,7 @@ class ElectionTest {
 
   private final FakeReplicator raft = new FakeReplicator("b").voters("a", "b", "c").follow("a", 5);
   private final FakeRegistry registry = new FakeRegistry(raft).with(EARLIER);
-  private final LeadershipIntents intents = new LeadershipIntents();
+  private final StepDownAnnouncements intents = new StepDownAnnouncements();
   private final FakeElectionSignals signals = new FakeElectionSignals().withLeader(5, "a");
   private volatile FailureReport failureReport = FailureReport.NONE;
 

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A fake of a node's observations of past leaders, which tests populate directly. */
-public final class FakeElectionSignals implements ElectionSignals {
+public final class FakeElectionSignals implements ElectionObservations {
   private static final long MS = 1_000_000;
 
   private final TreeMap<Long, String> leaders = new TreeMap<>();

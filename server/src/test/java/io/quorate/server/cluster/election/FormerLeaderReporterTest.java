@@ -33,7 +33,7 @@ class FormerLeaderReporterTest {
           registry,
           command -> CompletableFuture.failedFuture(RequestException.unavailable("cut off")),
           signals,
-          new LeadershipIntents(),
+          new StepDownAnnouncements(),
           (former, term) -> FailureReport.NONE,
           InstantSource.system(),
           Thread::startVirtualThread);

@@ -18,7 +18,7 @@ class SuspicionTrackerTest {
 
   private void reportLoss(String voter, long lastIndex, long atMs) {
     tracker.add(
-        new Suspicion(voter, "x", TERM, new TermIndex(TERM, lastIndex), 100, false),
+        new LeaderSuspicion(voter, "x", TERM, new TermIndex(TERM, lastIndex), 100, false),
         atMs * 1_000_000);
   }
 
@@ -52,7 +52,7 @@ class SuspicionTrackerTest {
   @Test
   void electionPriorityBreaksTiesBetweenEqualLogs() {
     reportLoss("b", 10, 0);
-    tracker.add(new Suspicion("a", "x", TERM, new TermIndex(TERM, 10), 1, false), 0);
+    tracker.add(new LeaderSuspicion("a", "x", TERM, new TermIndex(TERM, 10), 1, false), 0);
     assertEquals(OptionalInt.of(0), rank("a", three, 0));
     assertEquals(OptionalInt.of(1), rank("b", three, 0));
     reportLoss("b", 11, 0);
@@ -89,9 +89,9 @@ class SuspicionTrackerTest {
   @Test
   void ignoresReportsAboutAnotherTermOrLeader() {
     reportLoss("a", 10, 0);
-    tracker.add(new Suspicion("b", "x", TERM + 1, new TermIndex(TERM, 10), 100, false), 0);
+    tracker.add(new LeaderSuspicion("b", "x", TERM + 1, new TermIndex(TERM, 10), 100, false), 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
-    tracker.add(new Suspicion("b", "y", TERM, new TermIndex(TERM, 10), 100, false), 0);
+    tracker.add(new LeaderSuspicion("b", "y", TERM, new TermIndex(TERM, 10), 100, false), 0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
   }
 

@@ -8,9 +8,9 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
-import io.quorate.server.cluster.Proposals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +24,7 @@ class MembershipProposalsTest {
   private final List<CompletableFuture<AppliedCommand>> results = new ArrayList<>();
   private boolean lacksReplicas = true;
   private long term = 1;
-  private final Proposals proposals =
+  private final CommandProposer proposals =
       new MembershipProposals(this::record, () -> lacksReplicas, () -> term, Runnable::run);
 
   private CompletableFuture<AppliedCommand> record(Command command) {
@@ -46,7 +46,8 @@ class MembershipProposalsTest {
 
   @Test
   void anImmediateFailureReachesTheCaller() {
-    Proposals rejecting = _ -> CompletableFuture.failedFuture(RequestException.notLeader("", "no"));
+    CommandProposer rejecting =
+        _ -> CompletableFuture.failedFuture(RequestException.notLeader("", "no"));
     var failing = new MembershipProposals(rejecting, () -> true, () -> 1, Runnable::run);
     assertTrue(failing.propose(FORGET).isCompletedExceptionally());
   }

@@ -18,10 +18,10 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.EntryVersions;
 import io.quorate.server.cluster.FakeNetwork;
 import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
@@ -61,9 +61,9 @@ class MembershipTest {
   private final Identity self = FakeNetwork.identity(A);
   private final PeerHealth health =
       new PeerHealth(raft, network, network, () -> self, Duration.ofSeconds(30));
-  private final Reconfiguration reconfiguration = new Reconfiguration(raft);
-  private final Registration registration =
-      new Registration(raft, registry, registry, health, () -> self);
+  private final MembershipChanger reconfiguration = new MembershipChanger(raft);
+  private final MemberRegistrar registration =
+      new MemberRegistrar(raft, registry, registry, health, () -> self);
   private long nanos;
   private int versionInLog = 1;
   private final MembershipReconciler reconciler =
@@ -73,7 +73,7 @@ class MembershipTest {
           registration,
           health,
           registry,
-          new EntryVersions(() -> versionInLog),
+          new LogEntryVersions(() -> versionInLog),
           () -> nanos);
   private final NodeProfile profile =
       new NodeProfile("c", "a", "a:0", "a:1", "a:2", new TreeMap<>(), "voter", "0.1.0");
@@ -149,7 +149,7 @@ class MembershipTest {
           });
     }
     var announced =
-        new Registration(
+        new MemberRegistrar(
             raft,
             registry,
             registry,
@@ -844,7 +844,7 @@ class MembershipTest {
     raft.follow("b", 6);
     assertTrue(registration.syncOwnEntry());
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration unregistered = new Registration(raft, empty, empty, health, () -> self);
+    MemberRegistrar unregistered = new MemberRegistrar(raft, empty, empty, health, () -> self);
     List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
     network.onHello(
         "b:0",
@@ -864,7 +864,7 @@ class MembershipTest {
   void announcesItsAddressWithoutALeaderEvenIfTheRegistryIsEmpty() {
     raft.follow("", 6);
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration restarted = new Registration(raft, empty, empty, health, () -> self);
+    MemberRegistrar restarted = new MemberRegistrar(raft, empty, empty, health, () -> self);
     List<String> senders = new java.util.concurrent.CopyOnWriteArrayList<>();
     network.onHello(
         "b:0",
@@ -879,7 +879,7 @@ class MembershipTest {
   @Test
   void aLeaderRegistersItself() {
     FakeRegistry empty = new FakeRegistry(raft);
-    Registration unregistered = new Registration(raft, empty, empty, health, () -> self);
+    MemberRegistrar unregistered = new MemberRegistrar(raft, empty, empty, health, () -> self);
     unregistered.syncOwnEntry();
     assertEquals(FakeRegistry.entry(A, "voter"), empty.nodes().get("a"));
     assertTrue(empty.log.getFirst() instanceof RegisterNode);

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.Identity;
-import io.quorate.server.cluster.EntryVersions;
 import io.quorate.server.cluster.FakeNetwork;
 import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.raft.PeerAddress;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ class VersionMonitorTest {
           .caughtUp("b", "c");
   private final FakeNetwork network = new FakeNetwork();
   private final AtomicInteger applied = new AtomicInteger(1);
-  private final EntryVersions versions = new EntryVersions(applied::get);
+  private final LogEntryVersions versions = new LogEntryVersions(applied::get);
   private final VersionMonitor monitor =
       new VersionMonitor(
           raft,

@@ -12,7 +12,7 @@ class StallDiagnosisTest {
 
   private long gcMillis;
   private final PauseMonitor pauses = new PauseMonitor(THRESHOLD, 0, () -> gcMillis);
-  private final DiskStalls stalls = new DiskStalls();
+  private final DiskStallHistory stalls = new DiskStallHistory();
   private final StallDiagnosis diagnosis = new StallDiagnosis(pauses, stalls);
 
   private Optional<Stall> between(long fromMs, long untilMs, long noQuorumSinceMs) {

@@ -10,7 +10,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.log.VoteFloor;
+import io.quorate.server.raft.ratis.log.VoteRestriction;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.StoreOptions;
@@ -55,7 +55,7 @@ class StateRecoveryTest {
 
     StateRecovery.recoverLog(directory, group);
 
-    assertEquals(Optional.of(new TermIndex(3, VoteFloor.UNKNOWN_INDEX)), floor());
+    assertEquals(Optional.of(new TermIndex(3, VoteRestriction.UNKNOWN_INDEX)), floor());
   }
 
   @Test
@@ -87,6 +87,6 @@ class StateRecoveryTest {
   }
 
   private Optional<TermIndex> floor() throws IOException {
-    return VoteFloor.read(files.log()).map(VoteFloor::position);
+    return VoteRestriction.read(files.log()).map(VoteRestriction::position);
   }
 }

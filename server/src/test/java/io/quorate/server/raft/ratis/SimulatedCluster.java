@@ -9,7 +9,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ModelChecker;
+import io.quorate.server.raft.ModelConformanceMonitor;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Quorums;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * A primary-replica group that runs the production code for promotions, promises and write quorums
  * ({@link PromotionCoordinator}, {@link PromotionAcceptor}, {@link HighWatermarkGate}, {@link
  * DataDirectory}) on simulated logs, disks and connections. Every transition is reported to a
- * {@link ModelChecker}. Only one thread runs at a time, either the caller's or a {@link
+ * {@link ModelConformanceMonitor}. Only one thread runs at a time, either the caller's or a {@link
  * SimulatedCoordinator}'s, and it waits for the background work of {@link HighWatermarkGate} to
  * finish.
  */
@@ -76,7 +76,7 @@ final class SimulatedCluster implements AutoCloseable {
   private final Set<Set<String>> partitions = new HashSet<>();
   private final List<SimulatedCoordinator> coordinators = new ArrayList<>();
   private final List<String> trace = new ArrayList<>();
-  private final ModelChecker checker;
+  private final ModelConformanceMonitor checker;
 
   /** The log entry of each acknowledged write, by write name. */
   private final ConcurrentMap<String, SimulatedEntry> acknowledged = new ConcurrentHashMap<>();
@@ -110,7 +110,7 @@ final class SimulatedCluster implements AutoCloseable {
                 .map(node -> GroupSpec.Member.of(node.address(), node == first))
                 .toList());
     ReplicaSet all = replicas(first.id, ids(), random.nextInt(2, members + 1), false, 1);
-    checker = new ModelChecker(group, all);
+    checker = new ModelConformanceMonitor(group, all);
     for (Node node : nodes) {
       node.directory.enter(group);
       checker.onJoin(node.id, group);

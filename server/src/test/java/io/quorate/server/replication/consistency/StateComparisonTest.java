@@ -12,7 +12,7 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.v1.Collection;
@@ -117,7 +117,7 @@ class StateComparisonTest {
             all,
             this::send,
             (family, key) -> {
-              try (View view = member("a").engine.view()) {
+              try (StateView view = member("a").engine.view()) {
                 return view.name(family, key);
               }
             },

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
+import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
-import io.quorate.store.Position;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateDirectory;
@@ -83,7 +83,7 @@ class CheckpointInstallerTest {
     RocksStore store = directory.open(StoreOptions.SMALL);
     Batch batch = new Batch(store, position.term(), position.index(), 0, 0, new RecordHasher());
     batch.put(ColumnFamily.CLUSTER, KEY, Bytes.utf8(label));
-    batch.put(ColumnFamily.META, Keyspace.APPLIED_KEY, new Position(position, 0).write());
+    batch.put(ColumnFamily.META, Keyspace.APPLIED_KEY, new AppliedPosition(position, 0).write());
     store.write(batch);
     store.flush();
     return store;

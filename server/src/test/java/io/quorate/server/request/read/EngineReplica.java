@@ -7,7 +7,7 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ public final class EngineReplica implements StateAccess, AutoCloseable {
   }
 
   @Override
-  public View view() {
+  public StateView view() {
     onView.run();
     return engine.view();
   }

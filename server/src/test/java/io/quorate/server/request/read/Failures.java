@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.proto.v1.Error;
-import io.quorate.server.api.Causes;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ final class Failures {
     ExecutionException failure =
         assertThrows(ExecutionException.class, () -> future.get(10, TimeUnit.SECONDS));
     return assertInstanceOf(
-            RequestException.class, Causes.of(Objects.requireNonNull(failure.getCause())))
+            RequestException.class, ExceptionCauses.of(Objects.requireNonNull(failure.getCause())))
         .error();
   }
 }

@@ -41,7 +41,7 @@ class ReadIndexTest {
     var point = readIndex.confirm();
     assertFalse(point.isDone());
     transport.await(0).respondWithTerm(5);
-    assertEquals(new ReadPoint(5, 10, nanos.get(), true), point.join());
+    assertEquals(new ConfirmedReadIndex(5, 10, nanos.get(), true), point.join());
   }
 
   @Test
@@ -203,7 +203,7 @@ class ReadIndexTest {
     long sent = point.join().asOfNanos();
     group.commitIndex = 12;
     nanos.addAndGet(LEASE_NANOS - 1);
-    assertEquals(new ReadPoint(5, 12, sent, true), readIndex.leased().join());
+    assertEquals(new ConfirmedReadIndex(5, 12, sent, true), readIndex.leased().join());
     nanos.addAndGet(1);
     assertFalse(readIndex.leased().isDone());
   }

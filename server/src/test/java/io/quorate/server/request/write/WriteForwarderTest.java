@@ -21,8 +21,8 @@ import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.ColdReads;
@@ -73,7 +73,7 @@ class WriteForwarderTest {
     ExecutionException failure =
         assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
     return assertInstanceOf(
-            RequestException.class, Causes.of(Objects.requireNonNull(failure.getCause())))
+            RequestException.class, ExceptionCauses.of(Objects.requireNonNull(failure.getCause())))
         .error();
   }
 

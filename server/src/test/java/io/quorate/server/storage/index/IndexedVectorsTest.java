@@ -17,7 +17,7 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
-import io.quorate.engine.View;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
@@ -87,13 +87,13 @@ class IndexedVectorsTest {
     apply(engine, new DocumentOperation.Put(NAME, documents, Precondition.NONE));
   }
 
-  private VectorIndex index(View view) throws IOException {
+  private VectorIndex index(StateView view) throws IOException {
     var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
     return new VectorIndex(vectors, directory.resolve("index"));
   }
 
   /** Runs indexing steps until the index has caught up with the view and has no work left. */
-  private static void catchUp(VectorIndex index, View view) throws IOException {
+  private static void catchUp(VectorIndex index, StateView view) throws IOException {
     index.attach(view, 1);
     do {
       if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
@@ -276,7 +276,7 @@ class IndexedVectorsTest {
     return sum;
   }
 
-  private static List<UnreachableVectors.EntryPoint> unreachable(VectorIndex index, View view)
+  private static List<UnreachableVectors.EntryPoint> unreachable(VectorIndex index, StateView view)
       throws IOException {
     var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
     snapshot.reader().decRef();

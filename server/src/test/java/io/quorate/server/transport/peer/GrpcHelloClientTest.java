@@ -116,7 +116,7 @@ class GrpcHelloClientTest {
 
   @Test
   void propagatesTheRemoteErrorUnchanged() {
-    var client = new RemoteClusterClient(address -> channel);
+    var client = new GrpcPeerAdminClient(address -> channel);
     StepDownRequest forwarded = StepDownRequest.newBuilder().setForwarded(true).build();
     RequestException rejection =
         failure(client.stepDown("n2:0", forwarded, Deadline.after(TIMEOUT)));
@@ -127,7 +127,7 @@ class GrpcHelloClientTest {
 
   @Test
   void forwardsTheRemainingTimeAsTheTimeout() {
-    var client = new RemoteClusterClient(address -> channel);
+    var client = new GrpcPeerAdminClient(address -> channel);
     StepDownRequest request = StepDownRequest.newBuilder().setTimeoutMs(60_000).build();
     long timeoutMs = client.stepDown("n2:0", request, Deadline.after(TIMEOUT)).join().getTerm();
     assertTrue(

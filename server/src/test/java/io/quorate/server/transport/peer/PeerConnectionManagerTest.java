@@ -30,8 +30,8 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Causes;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Leadership;
@@ -103,7 +103,7 @@ class PeerConnectionManagerTest {
   private static Throwable failure(CompletableFuture<?> future) {
     ExecutionException failure =
         assertThrows(ExecutionException.class, () -> future.get(30, SECONDS));
-    return Causes.of(Objects.requireNonNull(failure.getCause()));
+    return ExceptionCauses.of(Objects.requireNonNull(failure.getCause()));
   }
 
   private static PeerConnectionException connectionFailure(CompletableFuture<?> future) {

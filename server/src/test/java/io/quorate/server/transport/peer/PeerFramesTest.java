@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the group ID and protocol version in peer frames by sending handcrafted frames. */
 class PeerFramesTest {
-  private static final GroupFrames OWN_GROUP = GroupFrames.of(FakeGroup.GROUP);
-  private static final GroupFrames OTHER_GROUP =
-      GroupFrames.of("00000000-0000-0000-0000-000000000001");
+  private static final PeerFrameIdentity OWN_GROUP = PeerFrameIdentity.of(FakeGroup.GROUP);
+  private static final PeerFrameIdentity OTHER_GROUP =
+      PeerFrameIdentity.of("00000000-0000-0000-0000-000000000001");
 
   private final TestPeerServer server =
       new TestPeerServer(new FakeGroup("b", "a", "b").becomeLeader(7));

@@ -3,7 +3,7 @@ package io.quorate.server.raft.ratis.log;
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.store.DurableFiles;
-import io.quorate.text.Terms;
+import io.quorate.text.TermFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Repairs a Raft log after a power failure or disk corruption so that Ratis can open it (design
  * 036). Damaged segments are moved to {@code damaged-log/} and never deleted. Before removing
- * entries that the node may have acknowledged, recovery stores a {@link VoteFloor}. Every step can
- * be interrupted and repeated. The log must not be open.
+ * entries that the node may have acknowledged, recovery stores a {@link VoteRestriction}. Every
+ * step can be interrupted and repeated. The log must not be open.
  */
 public final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -77,14 +77,15 @@ public final class LogRecovery {
 
   /** Records that the entire log is missing, so that its last index is unknown. */
   public void markLost(String cause) throws IOException {
-    var position = new TermIndex(RaftMeta.read(current).term(), VoteFloor.UNKNOWN_INDEX);
+    var position = new TermIndex(RaftMeta.read(current).term(), VoteRestriction.UNKNOWN_INDEX);
     raiseFloor(position, cause);
   }
 
   /**
-   * Lifts the voting restriction from earlier log damage ({@link VoteFloor}) if the log has caught
-   * up, and raises the stored term if the log or that restriction requires it. Must run after any
-   * pending epoch change has completed, because the stored term indicates whether one is pending.
+   * Lifts the voting restriction from earlier log damage ({@link VoteRestriction}) if the log has
+   * caught up, and raises the stored term if the log or that restriction requires it. Must run
+   * after any pending epoch change has completed, because the stored term indicates whether one is
+   * pending.
    *
    * @param end the last entry in the log or the last applied entry, whichever is later
    */
@@ -92,11 +93,11 @@ public final class LogRecovery {
     // The log may have a higher term than raft-meta, because earlier Quorate versions could lose
     // an update of that file in a power failure.
     long term = Math.max(log.term(), log.last().term());
-    Optional<VoteFloor> floor = VoteFloor.read(current);
+    Optional<VoteRestriction> floor = VoteRestriction.read(current);
     if (floor.isPresent() && !floor.get().isAbove(end, group)) {
-      VoteFloor.remove(current);
+      VoteRestriction.remove(current);
     } else if (floor.isPresent()
-        && floor.get().requiredIn(group).index() == VoteFloor.UNKNOWN_INDEX) {
+        && floor.get().requiredIn(group).index() == VoteRestriction.UNKNOWN_INDEX) {
       // The former end of the damaged log is unknown, so only an entry of a later term proves that
       // the log has caught up. Raising the term makes the leader step down, which starts a new
       // term.
@@ -105,8 +106,8 @@ public final class LogRecovery {
     if (term > log.term()) {
       LOG.warn(
           "raising the stored term from {} to {}",
-          Terms.formatCell(log.term()),
-          Terms.formatCell(term));
+          TermFormat.formatCell(log.term()),
+          TermFormat.formatCell(term));
       RaftMeta.setTerm(current, term);
     }
   }
@@ -182,7 +183,7 @@ public final class LogRecovery {
             + " election until it has fetched the missing entries from a leader",
         cause,
         quarantineDirectory());
-    new VoteFloor(group.epoch(), position, cause.replace('\n', ' ')).raise(current);
+    new VoteRestriction(group.epoch(), position, cause.replace('\n', ' ')).raise(current);
   }
 
   /**

@@ -109,7 +109,7 @@ final class LogSegmentScan {
 
   /**
    * Returns the highest position that a possibly damaged segment may have contained. The index is
-   * {@link VoteFloor#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged
+   * {@link VoteRestriction#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged
    * records.
    *
    * @param currentTerm the term in {@code raft-meta}, which is assumed if no record can be read
@@ -119,7 +119,7 @@ final class LogSegmentScan {
       var before = new TermIndex(0, segment.start() - 1);
       return new LogSegmentScan(segment, read(segment.file()), before).maxPosition(currentTerm);
     } catch (LogDamagedException e) {
-      return new TermIndex(currentTerm, segment.end().orElse(VoteFloor.UNKNOWN_INDEX));
+      return new TermIndex(currentTerm, segment.end().orElse(VoteRestriction.UNKNOWN_INDEX));
     }
   }
 
@@ -149,7 +149,7 @@ final class LogSegmentScan {
       return new TermIndex(term, segment.end().getAsLong());
     }
     boolean endIsKnown = isZero(end, bytes.limit()) || isTorn(end);
-    return new TermIndex(term, endIsKnown ? last.index() : VoteFloor.UNKNOWN_INDEX);
+    return new TermIndex(term, endIsKnown ? last.index() : VoteRestriction.UNKNOWN_INDEX);
   }
 
   private Result scan() throws LogDamagedException {

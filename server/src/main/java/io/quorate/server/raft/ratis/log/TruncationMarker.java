@@ -38,7 +38,7 @@ public final class TruncationMarker {
     List<Path> markers = markers(current);
     for (Path marker : markers) {
       long lastKept = Long.parseLong(marker.getFileName().toString().substring(PREFIX.length()));
-      LoggedEntries.truncateAfter(current, new TermIndex(Long.MAX_VALUE, lastKept));
+      OfflineLogEditor.truncateAfter(current, new TermIndex(Long.MAX_VALUE, lastKept));
     }
     if (!markers.isEmpty()) {
       end(current);

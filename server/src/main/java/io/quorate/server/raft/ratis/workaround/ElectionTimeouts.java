@@ -36,7 +36,7 @@ public final class ElectionTimeouts implements DivisionProperties {
    * adjustable ones. Call before the member takes part in any election.
    */
   public static void install(RaftServer.Division division) {
-    PrivateField.<DivisionProperties>replace(
+    PrivateFieldAccessor.<DivisionProperties>replace(
         division, division.getClass(), "divisionProperties", ElectionTimeouts::new);
   }
 

@@ -25,7 +25,8 @@ public final class EventLoopShutdown {
   public static void install(RaftServer server) {
     RaftServerRpc rpc = server.getServerRpc();
     for (String fieldName : List.of("serverWorkers", "serverBosses")) {
-      PrivateField.replace(rpc, rpc.getClass(), fieldName, EventLoopShutdown::withShortQuietPeriod);
+      PrivateFieldAccessor.replace(
+          rpc, rpc.getClass(), fieldName, EventLoopShutdown::withShortQuietPeriod);
     }
   }
 

@@ -65,8 +65,8 @@ public interface FollowerLog {
       public void afterQueuedWrites(Runnable task) {
         RaftServer.Division current = division.get();
         if (current != null) {
-          Object writer = PrivateField.of(current.getRaftLog(), "fileLogWorker");
-          LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), task);
+          Object writer = PrivateFieldAccessor.of(current.getRaftLog(), "fileLogWorker");
+          LogBarrier.offer((DataQueue<?>) PrivateFieldAccessor.of(writer, "queue"), task);
         }
       }
 

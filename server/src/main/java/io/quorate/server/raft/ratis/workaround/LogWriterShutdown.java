@@ -26,7 +26,8 @@ public final class LogWriterShutdown {
   }
 
   private static boolean isRunning(RaftLog log) {
-    return (Boolean) PrivateField.of(PrivateField.of(log, "fileLogWorker"), "running");
+    return (Boolean)
+        PrivateFieldAccessor.of(PrivateFieldAccessor.of(log, "fileLogWorker"), "running");
   }
 
   private static void interruptWhenIdle(RaftServer.Division division) {

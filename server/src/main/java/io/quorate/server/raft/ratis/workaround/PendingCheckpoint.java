@@ -71,11 +71,12 @@ public final class PendingCheckpoint implements ServerInterceptor {
       RaftServer.Division division, AtomicLong first, AtomicReference<TermIndex> fetched) {
     @SuppressWarnings("unchecked") // matches the field's type in Ratis
     static Installation of(RaftServer.Division division) {
-      Object handler = PrivateField.of(division, "snapshotInstallationHandler");
+      Object handler = PrivateFieldAccessor.of(division, "snapshotInstallationHandler");
       return new Installation(
           division,
-          (AtomicLong) PrivateField.of(handler, "inProgressInstallSnapshotIndex"),
-          (AtomicReference<TermIndex>) PrivateField.of(handler, "installedSnapshotTermIndex"));
+          (AtomicLong) PrivateFieldAccessor.of(handler, "inProgressInstallSnapshotIndex"),
+          (AtomicReference<TermIndex>)
+              PrivateFieldAccessor.of(handler, "installedSnapshotTermIndex"));
     }
   }
 

@@ -2,7 +2,7 @@ package org.apache.ratis.server.raftlog.segmented;
 
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
 import io.quorate.server.raft.ratis.log.TruncationMarker;
-import io.quorate.server.raft.ratis.workaround.PrivateField;
+import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,12 +47,12 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
   /** Wraps the queue of a log that has just been opened and that no other thread uses yet. */
   public static void install(RaftLog log, Path directory) {
-    Object writer = PrivateField.of(log, "fileLogWorker");
-    PrivateField.<DataBlockingQueue<Task>>replace(
+    Object writer = PrivateFieldAccessor.of(log, "fileLogWorker");
+    PrivateFieldAccessor.<DataBlockingQueue<Task>>replace(
         writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
     // The writer thread may already be waiting on the original queue, and would run the next task
     // without the added fsyncs. Enqueue a no-op to be that task.
-    LogBarrier.offer((DataQueue<?>) PrivateField.of(writer, "queue"), () -> {});
+    LogBarrier.offer((DataQueue<?>) PrivateFieldAccessor.of(writer, "queue"), () -> {});
   }
 
   @Override
@@ -124,7 +124,7 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
     private void closeSegment() throws IOException {
       task.execute();
-      long start = (Long) PrivateField.of(task, "startIndex");
+      long start = (Long) PrivateFieldAccessor.of(task, "startIndex");
       Path closed = LogSegmentFile.closedPath(directory, start, task.getEndIndex());
       if (Files.exists(closed)) { // An empty segment is deleted instead.
         DurableFiles.sync(closed);
@@ -133,7 +133,7 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     }
 
     private void truncate() throws IOException {
-      var segments = (TruncationSegments) PrivateField.of(task, "segments");
+      var segments = (TruncationSegments) PrivateFieldAccessor.of(task, "segments");
       SegmentFileInfo shortened = segments.getToTruncate();
       long lastKept =
           shortened != null

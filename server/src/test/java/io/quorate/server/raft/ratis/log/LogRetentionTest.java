@@ -83,7 +83,8 @@ class LogRetentionTest {
   @Test
   void retainsAtLeastTheConfiguredNumberOfOperations() {
     AtomicLong index = new AtomicLong();
-    OperationRetention retention = new OperationRetention(1000, index::get, () -> 10 * index.get());
+    LogRetentionByCount retention =
+        new LogRetentionByCount(1000, index::get, () -> 10 * index.get());
     long known = 0;
     for (; index.get() < 1000; index.addAndGet(7)) {
       long upTo = retention.purgeableUpTo();

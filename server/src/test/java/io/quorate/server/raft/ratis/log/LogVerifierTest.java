@@ -235,7 +235,7 @@ class LogVerifierTest {
     assertEquals(end, recover(-1).last());
 
     assertEquals(closed.size(), closed().size());
-    assertEquals(Optional.empty(), VoteFloor.read(log));
+    assertEquals(Optional.empty(), VoteRestriction.read(log));
     assertRatisAppendsAfter(end);
   }
 
@@ -252,7 +252,7 @@ class LogVerifierTest {
     TermIndex end = recover(-1).last();
 
     assertEquals(2, end.index());
-    assertEquals(Optional.empty(), VoteFloor.read(log));
+    assertEquals(Optional.empty(), VoteRestriction.read(log));
     assertRatisAppendsAfter(end);
   }
 
@@ -266,13 +266,15 @@ class LogVerifierTest {
     TermIndex remainingEnd = recover(-1).last();
 
     assertEquals(open.start() - 1, remainingEnd.index());
-    assertEquals(end, VoteFloor.read(log).orElseThrow().position());
+    assertEquals(end, VoteRestriction.read(log).orElseThrow().position());
     Path kept = temp.resolve("damaged-log").resolve(open.file().getFileName());
     assertArrayEquals(damaged, Files.readAllBytes(kept));
     assertEquals(remainingEnd, recover(-1).last());
-    assertEquals(end, VoteFloor.read(log).orElseThrow().position(), "the floor survives a restart");
+    assertEquals(
+        end, VoteRestriction.read(log).orElseThrow().position(), "the floor survives a restart");
     recover(end.index());
-    assertEquals(Optional.empty(), VoteFloor.read(log), "the applied index has reached the floor");
+    assertEquals(
+        Optional.empty(), VoteRestriction.read(log), "the applied index has reached the floor");
   }
 
   @Test
@@ -285,7 +287,8 @@ class LogVerifierTest {
     recover(-1);
 
     assertEquals(
-        new TermIndex(term, VoteFloor.UNKNOWN_INDEX), VoteFloor.read(log).orElseThrow().position());
+        new TermIndex(term, VoteRestriction.UNKNOWN_INDEX),
+        VoteRestriction.read(log).orElseThrow().position());
     assertEquals(term + 1, RaftMeta.read(log).term());
   }
 
@@ -299,7 +302,7 @@ class LogVerifierTest {
     LogSummary summary = recover(end.index());
 
     assertEquals(end, summary.last());
-    assertEquals(Optional.empty(), VoteFloor.read(log));
+    assertEquals(Optional.empty(), VoteRestriction.read(log));
   }
 
   /**
@@ -328,7 +331,8 @@ class LogVerifierTest {
 
       TermIndex remainingEnd = recover(-1).last();
 
-      TermIndex reached = VoteFloor.read(log).map(VoteFloor::position).orElse(remainingEnd);
+      TermIndex reached =
+          VoteRestriction.read(log).map(VoteRestriction::position).orElse(remainingEnd);
       assertTrue(reached.compareTo(end) >= 0, "round " + round + " of -Dquorate.seed=" + seed);
     }
   }

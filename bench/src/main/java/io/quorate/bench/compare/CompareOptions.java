@@ -1,0 +1,80 @@
+package io.quorate.bench.compare;
+
+import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.BenchArguments;
+import io.quorate.bench.turns.BenchmarkCase;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The command-line options of {@code bench/compare}.
+ *
+ * @param commit the baseline as a Git revision, which the script validates
+ * @param threshold the regression threshold in percent, above which a row fails
+ * @param json the output file for the results of all rounds, or null for none
+ */
+record CompareOptions(
+    String commit,
+    List<BenchmarkCase> rows,
+    AlternatingRunner.Durations durations,
+    double threshold,
+    @Nullable Path json) {
+  private static final List<BenchmarkCase> ROWS =
+      List.of(
+          BenchmarkCase.PUT_256, BenchmarkCase.PUT_1, BenchmarkCase.GET_256, BenchmarkCase.GET_1);
+
+  private static final Pattern PERCENT = Pattern.compile("(\\d{1,2}(\\.\\d+)?)%?");
+
+  /** Parses the arguments. Throws {@link IllegalArgumentException} if they are invalid. */
+  static CompareOptions parse(List<String> arguments) {
+    String commit = null;
+    var rows = ROWS;
+    var rounds = 5;
+    var seconds = 10;
+    var warmUp = 45;
+    var threshold = 10.0;
+    Path json = null;
+    for (var rest = arguments.iterator(); rest.hasNext(); ) {
+      var name = rest.next();
+      if (!name.startsWith("-")) {
+        commit = onlyOne(commit, name);
+        continue;
+      }
+      var value = rest.hasNext() ? rest.next() : "";
+      switch (name) {
+        case "--rows" -> rows = BenchArguments.rows(value);
+        case "--rounds" -> rounds = BenchArguments.rounds(value);
+        case "--seconds" -> seconds = BenchArguments.seconds(value);
+        case "--warm-up" -> warmUp = BenchArguments.warmUp(value);
+        case "--loss" -> threshold = percent(value);
+        case "--json" -> json = BenchArguments.json(value);
+        default -> throw new IllegalArgumentException("unknown option: " + name);
+      }
+    }
+    if (commit == null) {
+      throw new IllegalArgumentException("specify a commit to compare with, such as HEAD~1");
+    }
+    return new CompareOptions(
+        commit, rows, new AlternatingRunner.Durations(rounds, seconds, warmUp), threshold, json);
+  }
+
+  /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */
+  static CompareOptions orExit(String[] arguments) {
+    return BenchArguments.orExit("bench/compare", () -> parse(List.of(arguments)));
+  }
+
+  private static String onlyOne(@Nullable String before, String commit) {
+    if (before == null) return commit;
+    throw new IllegalArgumentException(
+        "expected one commit, but got \"%s\" and \"%s\"".formatted(before, commit));
+  }
+
+  private static double percent(String value) {
+    var percent = PERCENT.matcher(value);
+    if (percent.matches()) return Double.parseDouble(percent.group(1));
+    throw new IllegalArgumentException(
+        "--loss must be a percentage from 0 to less than 100; got \"" + value + "\"");
+  }
+}

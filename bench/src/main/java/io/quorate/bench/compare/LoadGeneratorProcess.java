@@ -1,0 +1,136 @@
+package io.quorate.bench.compare;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.LoadDriver;
+import io.quorate.bench.turns.ProgressLog;
+import io.quorate.bench.turns.QuorateClients;
+import io.quorate.bench.turns.RoundResult;
+import io.quorate.bench.turns.StandardLoad;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the current source tree's load generator in a child process, against the client library of
+ * the Quorate build being measured.
+ */
+public final class LoadGeneratorProcess implements AutoCloseable {
+  private final Process process;
+  private final ObjectOutputStream tasks;
+  private final ObjectInputStream responses;
+
+  /**
+   * A request to the child process to measure one round of a benchmark case, or to preload all keys
+   * if {@code seconds} is 0.
+   */
+  private record Task(
+      BenchmarkCase row, int number, int seconds, List<Long> nodes, List<Long> waiting)
+      implements Serializable {
+    @Nullable RoundResult run(List<String> endpoints) throws IOException, InterruptedException {
+      try (var load = new StandardLoad(QuorateClients.open(endpoints, row), row)) {
+        if (seconds > 0) return load.measure(number, seconds, processes(nodes), processes(waiting));
+        load.fill();
+        return null;
+      }
+    }
+
+    private static List<ProcessHandle> processes(List<Long> ids) {
+      return ids.stream().map(id -> ProcessHandle.of(id).orElseThrow()).toList();
+    }
+  }
+
+  /**
+   * Starts the child process.
+   *
+   * @param libraries the directory that contains the jars of the build under test
+   */
+  LoadGeneratorProcess(Path libraries, List<String> endpoints) throws IOException {
+    var command = new ArrayList<String>();
+    command.add(ProcessHandle.current().info().command().orElseThrow());
+    // A fixed heap and a single GC thread keep the generator from affecting the measurement.
+    command.addAll(List.of("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC"));
+    command.addAll(
+        List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
+    var generator = "target/classes:../harness/target/classes:../checker/target/classes";
+    command.addAll(List.of("-cp", generator + ":" + libraries + "/*"));
+    command.add(LoadGeneratorProcess.class.getName());
+    command.addAll(endpoints);
+    process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    tasks = new ObjectOutputStream(process.getOutputStream());
+    tasks.flush(); // the child blocks until it has read the stream header
+    responses = new ObjectInputStream(process.getInputStream());
+  }
+
+  /** Runs in the child process, and executes tasks from standard input until it is closed. */
+  public static void main(String[] endpoints) throws Exception {
+    var responses = new ObjectOutputStream(ProgressLog.reserveStdout());
+    responses.flush();
+    try (var tasks = new ObjectInputStream(System.in)) {
+      while (true) {
+        responses.writeObject(execute((Task) tasks.readObject(), List.of(endpoints)));
+        responses.flush();
+      }
+    } catch (EOFException e) {
+      System.exit(0); // no more tasks
+    }
+  }
+
+  /** Runs a task and returns its result, or an error message if it fails. */
+  private static @Nullable Object execute(Task task, List<String> endpoints)
+      throws InterruptedException {
+    try {
+      return task.run(endpoints);
+    } catch (IOException | RuntimeException | LinkageError e) {
+      return e.toString();
+    }
+  }
+
+  LoadDriver callers(BenchmarkCase row) {
+    return new LoadDriver() {
+      @Override
+      public void fill() throws IOException {
+        var _ = submit(new Task(row, 0, 0, List.of(), List.of()));
+      }
+
+      @Override
+      public RoundResult measure(
+          int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
+          throws IOException {
+        return (RoundResult)
+            requireNonNull(submit(new Task(row, number, seconds, ids(nodes), ids(waiting))));
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private static List<Long> ids(List<ProcessHandle> processes) {
+    return processes.stream().map(ProcessHandle::pid).toList();
+  }
+
+  private @Nullable Object submit(Task task) throws IOException {
+    tasks.writeObject(task);
+    tasks.flush();
+    try {
+      var response = responses.readObject();
+      if (response instanceof String failure) throw new IOException(failure);
+      return response;
+    } catch (ClassNotFoundException e) {
+      throw new IOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly();
+  }
+}

@@ -1,0 +1,29 @@
+package io.quorate.bench.micro;
+
+import io.quorate.command.Entry;
+import io.quorate.command.KvOperation;
+import io.quorate.command.ProposedCommand;
+import java.util.ArrayList;
+import java.util.function.Supplier;
+
+/** Batches one client's puts into log entries, as the leader does. */
+final class EntryBatcher {
+  /** The timestamp of all entries. Cluster time does not advance, so nothing expires. */
+  static final long TIME_MS = 1_800_000_000_000L;
+
+  private final long sessionId;
+  private final SequenceGenerator sequences = new SequenceGenerator();
+
+  EntryBatcher(long sessionId) {
+    this.sessionId = sessionId;
+  }
+
+  Entry next(int count, Supplier<KvOperation.Put> puts) {
+    var first = sequences.begin(count);
+    var commands = new ArrayList<ProposedCommand>(count);
+    for (var i = 0; i < count; i++) {
+      commands.add(new ProposedCommand(sessionId, first + i, sequences.acknowledged(), puts.get()));
+    }
+    return new Entry(TIME_MS, TIME_MS, commands);
+  }
+}

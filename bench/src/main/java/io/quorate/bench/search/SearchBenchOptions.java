@@ -1,0 +1,55 @@
+package io.quorate.bench.search;
+
+import io.quorate.bench.turns.BenchArguments;
+import io.quorate.command.Limits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The command-line options of {@code bench/search}. */
+final class SearchBenchOptions {
+  /** The minimum corpus size. A smaller collection would not get a vector index. */
+  static final int MIN_DOCUMENTS = 2_000;
+
+  private static final List<String> PARTS = List.of("engine", "stores");
+
+  int documents = 20_000;
+  int dimension = 128;
+
+  /**
+   * A file of vectors to use instead of a generated corpus. It overrides the document count and the
+   * dimension.
+   */
+  @Nullable Path from;
+
+  List<String> parts = PARTS;
+  int rounds = 5;
+  Duration round = Duration.ofSeconds(5);
+  Duration warmUp = Duration.ofSeconds(60);
+
+  /**
+   * Parses the arguments. Throws {@link IllegalArgumentException} with a message for the user if
+   * they are invalid.
+   */
+  SearchBenchOptions(List<String> arguments) {
+    for (var i = 0; i < arguments.size(); i += 2) {
+      var name = arguments.get(i);
+      var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
+      switch (name) {
+        case "--documents" ->
+            documents = BenchArguments.number(name, value, MIN_DOCUMENTS, 1_000_000);
+        case "--dimension" -> dimension = BenchArguments.number(name, value, 2, Limits.DIMENSION);
+        case "--from" -> from = BenchArguments.file(name, value);
+        case "--parts" -> parts = BenchArguments.list(value);
+        case "--rounds" -> rounds = BenchArguments.rounds(value);
+        case "--seconds" -> round = Duration.ofSeconds(BenchArguments.seconds(value));
+        case "--warm-up" -> warmUp = Duration.ofSeconds(BenchArguments.warmUp(value));
+        default -> throw new IllegalArgumentException("unknown option: " + name);
+      }
+    }
+    if (!PARTS.containsAll(parts)) {
+      throw new IllegalArgumentException("--parts must be a subset of " + PARTS + "; got " + parts);
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package io.quorate.bench.turns;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The measurements of one benchmark case on two stores, as one list of rounds per store.
+ *
+ * @param failure the reason why rounds are missing, or null if all rounds completed
+ */
+public record CaseMeasurement(
+    BenchmarkCase row,
+    List<RoundResult> first,
+    List<RoundResult> second,
+    @Nullable String failure) {
+  public CaseMeasurement {
+    first = List.copyOf(first);
+    second = List.copyOf(second);
+  }
+}

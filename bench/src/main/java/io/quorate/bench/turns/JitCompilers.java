@@ -1,0 +1,34 @@
+package io.quorate.bench.turns;
+
+import java.util.List;
+
+/** The JIT compilers that the Quorate nodes use; see {@code docs/design/009}. */
+public enum JitCompilers {
+  /** C1 only, as with {@code quorate up}. */
+  FIRST,
+
+  /** C1 and C2, as recommended for long-running nodes. C2 pays off only after minutes of load. */
+  BOTH;
+
+  /** Returns the JVM flags to append to those of {@code quorate up}. */
+  public List<String> flags() {
+    return switch (this) {
+      case FIRST -> List.of();
+      case BOTH ->
+          List.of(
+              "-XX:TieredStopAtLevel=4",
+              "-XX:ReservedCodeCacheSize=128m",
+              "-XX:Tier3LoadFeedback=5", // the JVM default; lower values favor startup
+              // Use the same options as in deploy/. Compact headers shrink objects, and the
+              // inlining limits cut JIT work by a third without slowing the code.
+              "-XX:+UseCompactObjectHeaders",
+              "-XX:MaxInlineLevel=9",
+              "-XX:InlineSmallCode=1500",
+              "-XX:FreqInlineSize=160",
+              // Start with the young generation size that the JVM would reach after half an hour
+              // of full load.
+              "-Xms256m",
+              "-XX:NewSize=128m");
+    };
+  }
+}

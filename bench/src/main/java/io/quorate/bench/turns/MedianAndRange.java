@@ -1,0 +1,20 @@
+package io.quorate.bench.turns;
+
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+
+/** The median and range of one metric over several rounds. */
+public record MedianAndRange(double median, double min, double max) {
+  /** Computes the median and range of a metric. Requires at least one round. */
+  public static MedianAndRange of(List<RoundResult> rounds, ToDoubleFunction<RoundResult> metric) {
+    var sorted = rounds.stream().mapToDouble(metric).sorted().toArray();
+    var half = sorted.length / 2;
+    var median = sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+    return new MedianAndRange(median, sorted[0], sorted[sorted.length - 1]);
+  }
+
+  /** Returns whether the two ranges overlap. */
+  public boolean overlaps(MedianAndRange other) {
+    return min <= other.max && other.min <= max;
+  }
+}

@@ -1,0 +1,69 @@
+package io.quorate.bench.turns;
+
+import io.quorate.harness.load.KeyPreloader;
+import io.quorate.harness.load.KeySpace;
+import io.quorate.harness.load.LoadPlan;
+import io.quorate.harness.load.LoadRun;
+import io.quorate.harness.load.OperationKind;
+import io.quorate.harness.load.SendSchedule;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+
+/**
+ * The standard benchmark load: random operations on 100,000 keys of 16 bytes with values of 256
+ * bytes.
+ */
+public final class StandardLoad implements LoadDriver {
+  private static final KeySpace KEYS = new KeySpace("bench/", 100_000);
+  private static final int VALUE_BYTES = 256;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * The seconds of unmeasured load at the start of every round, needed because the store was idle
+   * while the other store was measured.
+   */
+  private static final int SETTLE_SECONDS = 2;
+
+  private final ClientPool clients;
+  private final BenchmarkCase row;
+
+  /** Creates a load that takes ownership of the clients and closes them. */
+  public StandardLoad(ClientPool clients, BenchmarkCase row) {
+    this.clients = clients;
+    this.row = row;
+  }
+
+  @Override
+  public void fill() throws InterruptedException {
+    var _ = KeyPreloader.load(plan(OperationKind.PUT, 0), clients.targets(), () -> false);
+  }
+
+  @Override
+  public RoundResult measure(
+      int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
+      throws InterruptedException {
+    var window = new CpuWindow(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
+    var report =
+        LoadRun.of(
+                plan(row.work().kind(), number),
+                new SendSchedule.Closed(row.callers()),
+                clients.targets(),
+                new LoadRun.Times(SETTLE_SECONDS, seconds, TIMEOUT))
+            .run(new CountDownLatch(1), window); // never signaled; Ctrl-C exits the JVM
+    if (report.partial() || report.operations() == 0) {
+      throw new IllegalStateException(
+          "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));
+    }
+    return RoundResult.of(number, report, window.used());
+  }
+
+  private static LoadPlan plan(OperationKind kind, int seed) {
+    return new LoadPlan(KEYS, VALUE_BYTES, kind == OperationKind.GET ? 1 : 0, seed);
+  }
+
+  @Override
+  public void close() {
+    clients.close();
+  }
+}

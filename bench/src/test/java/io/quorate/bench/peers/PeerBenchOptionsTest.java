@@ -1,0 +1,84 @@
+package io.quorate.bench.peers;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.JitCompilers;
+import io.quorate.server.config.ReplicationMode;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the option parsing of {@code bench/peers}, which must reject invalid arguments before a
+ * long run starts.
+ */
+class PeerBenchOptionsTest {
+  @Test
+  void defaultsToAllPeersAndRows() {
+    var options = PeerBenchOptions.parse(List.of());
+    assertEquals(List.of("etcd", "zookeeper", "redis", "postgresql", "rheakv"), options.peers());
+    assertEquals(List.of(ReplicationMode.CONSENSUS), options.modes());
+    assertEquals(BenchmarkCase.all(), options.rows());
+    assertEquals(5, options.rounds());
+    assertEquals(10, options.seconds());
+    assertEquals(45, options.warmUp());
+    assertEquals(JitCompilers.FIRST, options.compilers());
+    assertNull(options.json());
+  }
+
+  @Test
+  void parsesCommaSeparatedLists(@TempDir Path directory) {
+    var file = directory.resolve("out.json");
+    var options =
+        PeerBenchOptions.parse(
+            List.of(
+                "--peers",
+                "redis, etcd,redis",
+                "--modes",
+                "async,semi-sync",
+                "--rows",
+                "get-lease-1,put-256-connections",
+                "--warm-up",
+                "0",
+                "--compilers",
+                "both",
+                "--json",
+                file.toString()));
+    assertEquals(List.of("redis", "etcd"), options.peers());
+    assertEquals(List.of(ReplicationMode.ASYNC, ReplicationMode.SEMI_SYNC), options.modes());
+    assertEquals(
+        List.of(BenchmarkCase.GET_LEASE_1, BenchmarkCase.PUT_256_CONNECTIONS), options.rows());
+    assertEquals(0, options.warmUp());
+    assertEquals(JitCompilers.BOTH, options.compilers());
+    assertEquals(file, options.json());
+  }
+
+  @Test
+  void rejectsInvalidArguments() {
+    assertRejected("unknown option: --foo", "--foo", "1");
+    assertRejected("unknown peer \"mysql\"; expected one of etcd,", "--peers", "mysql");
+    assertRejected("unknown mode \"raft\"; expected one of consensus,async,", "--modes", "raft");
+    assertRejected("unknown row \"put-7\"; expected one of put-256,", "--rows", "put-7");
+    assertRejected(
+        "expected a comma-separated list without empty items; got \"etcd,\"", "--peers", "etcd,");
+    assertRejected("--rounds must be between 1 and 1,000; got \"0\"", "--rounds", "0");
+    assertRejected("--seconds must be between 1 and 3,600; got \"\"", "--seconds");
+    assertRejected("--warm-up must be between 0 and 3,600; got \"long\"", "--warm-up", "long");
+    assertRejected("--compilers must be first or both; got \"second\"", "--compilers", "second");
+    assertRejected(
+        "--json must be a file in an existing directory; got", "--json", "/nowhere/out.json");
+  }
+
+  private static void assertRejected(String expected, String... arguments) {
+    var failure =
+        assertThrows(
+            IllegalArgumentException.class, () -> PeerBenchOptions.parse(List.of(arguments)));
+    var message = String.valueOf(failure.getMessage());
+    assertTrue(message.startsWith(expected), message);
+  }
+}

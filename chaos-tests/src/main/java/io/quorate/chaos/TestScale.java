@@ -1,0 +1,22 @@
+package io.quorate.chaos;
+
+/**
+ * Selects test sizes: small counts by default, and full counts with {@code -Dquorate.full=true}.
+ */
+public final class TestScale {
+  private static final boolean FULL = Boolean.getBoolean("quorate.full");
+
+  private TestScale() {}
+
+  public static boolean isFull() {
+    return FULL;
+  }
+
+  public static int of(int reduced, int full) {
+    return FULL ? full : reduced;
+  }
+
+  public static long of(long reduced, long full) {
+    return FULL ? full : reduced;
+  }
+}

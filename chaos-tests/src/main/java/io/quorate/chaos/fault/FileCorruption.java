@@ -1,0 +1,114 @@
+package io.quorate.chaos.fault;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.regex.Pattern;
+
+/** Simulates silent corruption of files on disk. */
+public final class FileCorruption {
+  private static final int FLIP_INTERVAL_BYTES = 2048;
+  private static final int SECTOR_BYTES = 512;
+
+  private FileCorruption() {}
+
+  /**
+   * Flips one bit per 2 KiB in the first half of the largest matching file under {@code directory},
+   * and returns the file.
+   */
+  public static Path flipBytes(Path directory, Pattern name) throws IOException {
+    var file = largest(directory, name);
+    try (var access = new RandomAccessFile(file.toFile(), "rw")) {
+      // Corrupt only the data blocks. Leave the file's header and the index at its end intact.
+      for (var offset = FLIP_INTERVAL_BYTES / 2L;
+          offset < access.length() / 2;
+          offset += FLIP_INTERVAL_BYTES) {
+        access.seek(offset);
+        var old = access.read();
+        access.seek(offset);
+        access.write(old ^ 0x10);
+      }
+    }
+    return file;
+  }
+
+  /**
+   * Flips one bit in the middle of the written part of the newest matching log file under {@code
+   * directory}, so that intact records follow the corrupt one. Returns the file.
+   */
+  public static Path flipWritten(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
+    try (var access = new RandomAccessFile(file.toFile(), "rw")) {
+      var offset = writtenLength(access) / 3;
+      access.seek(offset);
+      var old = access.read();
+      access.seek(offset);
+      access.write(old ^ 0x10);
+    }
+    return file;
+  }
+
+  /**
+   * Simulates a torn write after the last record of the newest matching log file: one sector is
+   * missing and a later sector is written, as a crash during a write can leave them. Returns the
+   * file.
+   */
+  public static Path tearTail(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
+    try (var access = new RandomAccessFile(file.toFile(), "rw")) {
+      access.seek((writtenLength(access) / SECTOR_BYTES + 2) * SECTOR_BYTES);
+      var sector = new byte[SECTOR_BYTES];
+      Arrays.fill(sector, (byte) 0x5a);
+      access.write(sector);
+    }
+    return file;
+  }
+
+  /**
+   * Zeroes one sector in the second half of the newest matching log file and returns the file. A
+   * power cut leaves such a hole when later pages of an unfinished fsync reach the disk first.
+   */
+  public static Path zeroSector(Path directory, Pattern name) throws IOException {
+    var file = newest(directory, name);
+    try (var access = new RandomAccessFile(file.toFile(), "rw")) {
+      access.seek(writtenLength(access) * 2 / 3 / SECTOR_BYTES * SECTOR_BYTES);
+      access.write(new byte[SECTOR_BYTES]);
+    }
+    return file;
+  }
+
+  /** Returns the length of the file's contents, excluding the preallocated zeros at its end. */
+  private static long writtenLength(RandomAccessFile access) throws IOException {
+    var bytes = new byte[Math.toIntExact(access.length())];
+    access.seek(0);
+    access.readFully(bytes);
+    var end = bytes.length;
+    while (end > 0 && bytes[end - 1] == 0) {
+      end--;
+    }
+    return end;
+  }
+
+  private static Path newest(Path directory, Pattern name) throws IOException {
+    try (var paths = Files.walk(directory)) {
+      return paths
+          .filter(path -> name.matcher(path.getFileName().toString()).matches())
+          .max(Comparator.comparingLong(path -> path.toFile().lastModified()))
+          .orElseThrow(
+              () -> new AssertionError("no file matching " + name + " under " + directory));
+    }
+  }
+
+  private static Path largest(Path directory, Pattern name) throws IOException {
+    try (var paths = Files.walk(directory)) {
+      return paths
+          .filter(path -> name.matcher(path.getFileName().toString()).matches())
+          .max(Comparator.comparingLong(path -> path.toFile().length()))
+          .orElseThrow(
+              () -> new AssertionError("no file matching " + name + " under " + directory));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.quorate.chaos.fault;
+
+import io.quorate.command.Bytes;
+import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.RecordHasher;
+import io.quorate.store.RocksStore;
+import io.quorate.store.StateDirectory;
+import io.quorate.store.StoreOptions;
+import java.nio.file.Path;
+import java.util.Objects;
+
+/**
+ * Writes incorrect data into a node's state while keeping the files valid, as a bug or a manual
+ * edit would.
+ */
+public final class StateTampering {
+  /** The offset of the version in a key's stored record; see {@link io.quorate.store.Keyspace}. */
+  private static final int VERSION_OFFSET = 16;
+
+  private StateTampering() {}
+
+  /**
+   * Raises the version of a key in the state of a stopped node.
+   *
+   * @param group the directory of the node's replication group
+   */
+  public static void raiseVersion(Path group, String key) {
+    change(group, key, VERSION_OFFSET);
+  }
+
+  /** Changes the last byte of a key's value. */
+  public static void changeValue(Path group, String key) {
+    change(group, key, -1);
+  }
+
+  private static void change(Path group, String key, int offset) {
+    try (RocksStore store = new StateDirectory(group.resolve("state")).open(StoreOptions.SMALL)) {
+      Bytes name = Bytes.utf8(key);
+      byte[] record = Objects.requireNonNull(store.get(ColumnFamily.KV, name)).array().clone();
+      record[offset < 0 ? record.length + offset : offset] ^= 1;
+      var batch = new Batch(store, 0, 0, 0, 0, new RecordHasher());
+      batch.put(ColumnFamily.KV, name, Bytes.wrap(record));
+      var _ = store.write(batch);
+      store.flush();
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.quorate.chaos.operator;
+
+import io.quorate.chaos.TestLog;
+import io.quorate.chaos.scenario.FaultPhase;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * A sequence of simulated operator steps that runs against a new installation.
+ *
+ * @param seed the seed of all random choices; it does not reproduce timing
+ * @param members the size of the larger cluster, an odd number
+ * @param otherMembers the size of the second cluster
+ */
+public record SimulatedOperatorSession(
+    long seed, int members, int otherMembers, List<OperatorStep> steps) {
+  private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
+
+  public SimulatedOperatorSession {
+    steps = List.copyOf(steps);
+  }
+
+  /** Returns a session that runs every step once, in a random order derived from the seed. */
+  public static SimulatedOperatorSession everyStep(long seed) {
+    return random(seed, OperatorSteps.all().size());
+  }
+
+  /**
+   * Returns a session of {@code count} random steps. No step is repeated until all steps have been
+   * used.
+   */
+  public static SimulatedOperatorSession random(long seed, int count) {
+    var random = new SplittableRandom(seed);
+    var steps = new ArrayList<OperatorStep>();
+    while (steps.size() < count) {
+      steps.addAll(FaultPhase.shuffled(OperatorSteps.all(), random));
+    }
+    return new SimulatedOperatorSession(seed, 3, 1, steps.subList(0, count));
+  }
+
+  /**
+   * Returns a copy of this session with the named steps. The names are those printed in the
+   * transcript.
+   */
+  public SimulatedOperatorSession with(List<String> names) {
+    return new SimulatedOperatorSession(
+        seed, members, otherMembers, names.stream().map(OperatorSteps::named).toList());
+  }
+
+  /**
+   * Runs the session and prints a transcript of the operator's actions.
+   *
+   * @throws AssertionError if a write was lost, one cluster was mistaken for another, or an error
+   *     message was not actionable
+   */
+  public void run() throws Exception {
+    var begin = System.nanoTime();
+    TestLog.line("operator session, seed %d: %s", seed, steps);
+    var random = new SplittableRandom(seed);
+    var directory = BASE.resolve("operator-" + seed + "-" + ProcessHandle.current().pid());
+    var installation = new OperatorEnvironment(directory, members, otherMembers, random.split());
+    try {
+      installation.open();
+      installation.check();
+      for (var step : steps) {
+        TestLog.line("%3d s %s", (System.nanoTime() - begin) / 1_000_000_000, step);
+        step.action().run(installation, random.split());
+        installation.check();
+      }
+      installation.close();
+    } catch (Exception | Error e) {
+      installation.fail(e);
+      throw e;
+    }
+    installation.discard();
+    TestLog.line("  done after %d s", (System.nanoTime() - begin) / 1_000_000_000);
+  }
+}

@@ -1,0 +1,55 @@
+package io.quorate.cli;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.lang.reflect.AnnotatedElement;
+import picocli.CommandLine.IExecutionStrategy;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
+
+/**
+ * Rejects empty arguments before a command runs. An empty argument usually comes from an unset
+ * shell variable, and an empty prefix, directory or endpoint would otherwise select all keys or the
+ * default.
+ */
+public final class EmptyArgumentCheck implements IExecutionStrategy {
+  /** Marks an option or parameter for which the empty string is a valid value. */
+  @Retention(RetentionPolicy.RUNTIME)
+  @Target(ElementType.FIELD)
+  public @interface Allowed {}
+
+  private final IExecutionStrategy next = new RunLast();
+
+  @Override
+  public int execute(ParseResult parsed) {
+    for (ParseResult command = parsed; command != null; command = command.subcommand())
+      rejectEmpty(command);
+    return next.execute(parsed);
+  }
+
+  private static void rejectEmpty(ParseResult parsed) {
+    for (var arg : parsed.matchedArgs()) {
+      if (arg.originalStringValues().contains("") && !isAllowed(arg)) {
+        throw new ParameterException(
+            parsed.commandSpec().commandLine(),
+            name(arg) + " is empty; check for an unset shell variable",
+            arg,
+            "");
+      }
+    }
+  }
+
+  private static boolean isAllowed(ArgSpec arg) {
+    return arg.userObject() instanceof AnnotatedElement field
+        && field.isAnnotationPresent(Allowed.class);
+  }
+
+  private static String name(ArgSpec arg) {
+    return arg instanceof OptionSpec option ? option.longestName() : arg.paramLabel();
+  }
+}

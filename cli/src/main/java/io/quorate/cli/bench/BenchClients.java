@@ -1,0 +1,83 @@
+package io.quorate.cli.bench;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.load.KeyPreloader;
+import io.quorate.harness.load.QuorateTarget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+
+/** The set of clients over which a benchmark spreads its load. */
+final class BenchClients implements AutoCloseable {
+  /**
+   * The bytes that each call is assumed to use in addition to its value, when sizing the client's
+   * memory limit. This covers the call's overhead and the rounding in the client's accounting.
+   */
+  private static final int CALL_OVERHEAD_BYTES = 2_048;
+
+  private static final long MIN_IN_FLIGHT_BYTES = 4L << 20;
+
+  private final List<QuorateClient> all;
+
+  private BenchClients(List<QuorateClient> all) {
+    this.all = all;
+  }
+
+  /**
+   * Opens one client for each configured connection.
+   *
+   * @throws IllegalArgumentException if an endpoint is invalid
+   */
+  static BenchClients open(BenchConfig config) {
+    var all = new ArrayList<QuorateClient>();
+    for (var i = 0; i < config.connections(); i++) all.add(open(config, maxInFlight(config)));
+    return new BenchClients(all);
+  }
+
+  /**
+   * Returns a per-client limit on in-flight calls that is high enough for the client never to
+   * reject one.
+   */
+  private static int maxInFlight(BenchConfig config) {
+    var load = Math.ceilDiv(config.schedule().maxOutstanding(), config.connections());
+    return Math.max(load, KeyPreloader.window(config.plan().valueSize())) + 1;
+  }
+
+  /*
+   * Futures complete directly on the I/O thread. The callbacks never block, a handoff to another
+   * thread would cost more than they do, and the requests triggered by one frame of responses are
+   * batched into one frame again.
+   */
+  private static QuorateClient open(BenchConfig config, int maxInFlight) {
+    var bytes = (long) maxInFlight * (config.plan().valueSize() + CALL_OVERHEAD_BYTES);
+    return QuorateClient.builder()
+        .endpoints(config.endpoints())
+        .timeout(config.times().callTimeout())
+        .clientName("quorate-bench")
+        .maxInFlight(maxInFlight)
+        .maxInFlightBytes(Math.max(MIN_IN_FLIGHT_BYTES, bytes))
+        .callbackExecutor(Runnable::run)
+        .build();
+  }
+
+  QuorateClient first() {
+    return all.getFirst();
+  }
+
+  List<QuorateTarget> targets(Workload workload) {
+    return all.stream()
+        .map(client -> client.kv().async())
+        .map(kv -> new QuorateTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
+        .toList();
+  }
+
+  /**
+   * Closes all clients concurrently, because each one waits briefly for its shutdown to complete.
+   */
+  @Override
+  public void close() {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var client : all) threads.execute(client::close);
+    }
+  }
+}

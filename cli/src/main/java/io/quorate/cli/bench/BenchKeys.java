@@ -1,0 +1,95 @@
+package io.quorate.cli.bench;
+
+import io.quorate.cli.CommandFailure;
+import io.quorate.client.Bytes;
+import io.quorate.client.Kv;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ScanOptions;
+import io.quorate.harness.load.KeySpace;
+import java.util.function.Consumer;
+
+/**
+ * Manages the benchmark's keys in the cluster. Closing this object deletes them, unless {@code
+ * --keep} was given or an earlier run had already left all of them in place.
+ */
+final class BenchKeys implements AutoCloseable {
+  /** The number of keys deleted per request, so that each request finishes within its timeout. */
+  private static final int DELETE_BATCH_SIZE = 5_000;
+
+  private static final String CLEANUP_HINT =
+      "delete the remaining keys with: quorate kv delete --prefix " + BenchConfig.PREFIX;
+
+  private final Kv kv;
+  private final KeySpace keys;
+  private final boolean complete;
+  private final boolean keep;
+  private final ShutdownHandler shutdown;
+  private final Consumer<String> note;
+
+  /**
+   * Checks whether the keys already exist. {@code note} receives human-readable progress messages.
+   */
+  BenchKeys(Kv kv, BenchConfig config, ShutdownHandler shutdown, Consumer<String> note) {
+    this.kv = kv;
+    this.keys = config.plan().keys();
+    this.shutdown = shutdown;
+    this.note = note;
+    complete = allKeysExist() && haveValueSize(config.plan().valueSize());
+    keep = config.keep() || complete;
+  }
+
+  /** Returns whether all keys existed before the run with values of the requested size. */
+  boolean areComplete() {
+    return complete;
+  }
+
+  private boolean allKeysExist() {
+    var next = 0;
+    try (var cursor = kv.scan(ScanOptions.range(key(0), key(keys.count())).withKeysOnly())) {
+      for (var pair : cursor) {
+        if (!pair.key().equals(key(next))) return false;
+        next++;
+      }
+    }
+    return next == keys.count();
+  }
+
+  /**
+   * Returns whether the values have the given size. Checks only the first and last key, because a
+   * single run wrote all of them.
+   */
+  private boolean haveValueSize(int size) {
+    return hasValueSize(size, 0) && hasValueSize(size, keys.count() - 1);
+  }
+
+  private boolean hasValueSize(int size, int number) {
+    return kv.get(key(number)).value().filter(value -> value.size() == size).isPresent();
+  }
+
+  private Bytes key(int number) {
+    return Bytes.of(keys.key(number));
+  }
+
+  @Override
+  public void close() {
+    if (keep) return;
+    note.accept("deleting the keys");
+    try {
+      delete();
+    } catch (QuorateException e) {
+      // During JVM shutdown, print the error directly, because an exception would not be reported.
+      if (shutdown.isRequested()) note.accept(e.getMessage() + "; " + CLEANUP_HINT);
+      else throw CommandFailure.of(e).withContext("could not delete all keys: ", CLEANUP_HINT);
+    }
+  }
+
+  private void delete() {
+    for (var from = 0; from < keys.count(); from += DELETE_BATCH_SIZE) {
+      if (shutdown.isOverdue()) {
+        note.accept("timed out deleting the keys; " + CLEANUP_HINT);
+        return;
+      }
+      var _ = kv.deleteRange(key(from), key(Math.min(from + DELETE_BATCH_SIZE, keys.count())));
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.quorate.cli.cluster;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.replication.PromotionOutput;
+import io.quorate.client.Admin;
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.DataLoss;
+import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
+import java.time.Duration;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Base class for {@code failover} and {@code switchover}. Transfers leadership if the cluster
+ * elects its leader, and promotes a replica otherwise.
+ */
+abstract class LeaderChangeCommand extends ClientCommand {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NODE",
+      description = "Node that should take over (default: the best candidate).")
+  private String node = "";
+
+  @Option(names = "--candidate", paramLabel = "NODE", description = "Same as the NODE argument.")
+  private String candidate = "";
+
+  @Option(names = "--dry-run", description = "Shows what would happen, without changing anything.")
+  private boolean dryRun;
+
+  /** Throws if this command cannot be used while the cluster has no reachable leader. */
+  abstract void checkWithoutLeader(ClusterStatus status);
+
+  abstract DataLoss dataLoss();
+
+  /** Returns whether the cluster is in consensus mode or has automatic failover. */
+  static boolean electsLeader(ClusterStatus status) {
+    return status.writeQuorum().map(ClusterStatus.WriteQuorum::autoFailover).orElse(true);
+  }
+
+  @Override
+  protected final int run(QuorateClient client) {
+    if (!node.isEmpty() && !candidate.isEmpty()) {
+      throw usage("specify either NODE or --candidate, not both");
+    }
+    var target = node.isEmpty() ? candidate : node;
+    var timeout = root().timeoutOr(DEFAULT_TIMEOUT);
+    var status = client.admin().status();
+    if (status.leader().isEmpty()) checkWithoutLeader(status);
+    var replication = client.replication().withTimeout(timeout);
+    if (!electsLeader(status)) {
+      var plan = replication.planPromotion(target);
+      if (dryRun) PromotionOutput.print(output(), plan);
+      else PromotionOutput.execute(output(), plan, () -> replication.promote(target, dataLoss()));
+    } else if (dryRun) {
+      planTransfer(status, target);
+    } else {
+      transfer(client.admin().withTimeout(timeout), target, timeout);
+    }
+    return ExitCode.OK;
+  }
+
+  private void planTransfer(ClusterStatus status, String target) {
+    var from = status.leader().orElse("");
+    var name = target.isEmpty() ? status.successors().stream().findFirst().orElse("") : target;
+    var to =
+        status.nodes().stream()
+            .filter(member -> member.name().equals(name) || member.id().equals(name))
+            .filter(member -> member.voter() && member.reachable())
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    CommandFailure.refused(
+                        target.isEmpty()
+                            ? "no other voter can become the leader"
+                            : target + " is not a reachable voter"))
+            .name();
+    var plan =
+        to.equals(from)
+            ? to + " is already the leader"
+            : "%s will replace %s as the leader. No acknowledged writes will be lost"
+                .formatted(to, from);
+    print(from, to, plan);
+  }
+
+  private void transfer(Admin admin, String target, Duration timeout) {
+    var change = target.isEmpty() ? admin.stepDown() : admin.transferLeadership(target, timeout);
+    print(change.previous(), change.leader(), LeaderSubcommand.describe(change));
+  }
+
+  /**
+   * Prints the result of a leadership transfer, using the same JSON field names as the result of a
+   * promotion.
+   */
+  private void print(String from, String to, String message) {
+    if (output().json()) {
+      var fields = Json.fields().add("from", from).add("to", to).add("done", !dryRun);
+      output().document(fields.add("message", message));
+    } else {
+      output().line(message + ".");
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.quorate.cli.data;
+
+import io.quorate.client.Bytes;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * A sequence of key-value pairs, such as a file or the classes of the running JDK. Except for
+ * stdin, a sequence can be read repeatedly and always has the same order.
+ */
+interface KeyValueSource {
+  /** A key-value pair. {@code number} is its line number or position, counted from 1. */
+  record Pair(long number, Bytes key, Bytes value) {}
+
+  /** Iterates over the pairs once, starting with the first. */
+  interface Cursor extends AutoCloseable {
+    /**
+     * Returns the next pair, or empty at the end of the input.
+     *
+     * @throws io.quorate.cli.CommandFailure if a line is malformed; the message includes the line
+     *     number
+     */
+    Optional<Pair> next() throws IOException;
+
+    @Override
+    void close() throws IOException;
+  }
+
+  /** Returns the name of the input, for use in error messages. */
+  String name();
+
+  Cursor open() throws IOException;
+}

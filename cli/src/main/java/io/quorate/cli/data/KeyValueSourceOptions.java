@@ -1,0 +1,76 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.Terminal;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments that select the input of {@code kv import} and {@code kv verify}. */
+final class KeyValueSourceOptions {
+  private static final Path STDIN = Path.of("-");
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FILE",
+      description =
+          "Input file, or - for stdin. Accepts TSV (KEY, tab, VALUE, with the escapes \\t \\n"
+              + " \\r"
+              + " \\\\ \\xNN) or JSONL ({\"key\",\"value\"} or {\"key_base64\",\"value_base64\"}).")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--jrt",
+      description = "Uses the class files of the running JDK, about 30,000 keys, instead of FILE.")
+  private boolean jrt;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "P",
+      description = "With --jrt, the prefix to add to every key.")
+  private String prefix = "";
+
+  @Option(
+      names = "--format",
+      paramLabel = "tsv|jsonl",
+      description = "Input format (default: jsonl for .jsonl and .ndjson files, otherwise tsv).")
+  private LineFormat.@Nullable Name format;
+
+  @Option(names = "--base64", description = "Decodes the keys and values of a TSV file as base64.")
+  private boolean base64;
+
+  /** Returns the input file, or empty if the input is stdin or {@code --jrt}. */
+  Optional<Path> file() {
+    return Optional.ofNullable(file).filter(path -> !path.equals(STDIN));
+  }
+
+  /**
+   * Returns the selected input.
+   *
+   * @throws IllegalArgumentException if the arguments do not select exactly one input
+   */
+  KeyValueSource pairs(Terminal terminal) {
+    if (jrt == (file != null)) throw new IllegalArgumentException("specify either FILE or --jrt");
+    if (file == null) return new JdkClassFileSource(prefix);
+    if (!prefix.isEmpty()) throw new IllegalArgumentException("--prefix requires --jrt");
+    var lines = LineFormat.of(file.toString(), format, base64);
+    return file.equals(STDIN)
+        ? new StreamPairs(terminal.in(), lines)
+        : new KeyValueFileReader(file, lines);
+  }
+
+  /** Reads key-value pairs from stdin. The pairs can be read only once. */
+  private record StreamPairs(InputStream in, LineFormat format) implements KeyValueSource {
+    @Override
+    public String name() {
+      return "stdin";
+    }
+
+    @Override
+    public Cursor open() {
+      return new KeyValueFileReader.Lines(name(), in, format);
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.Bytes;
+import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.DeleteDocumentsResult;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentPage;
+import io.quorate.client.KeyValue;
+import io.quorate.client.MultiGetResult;
+import io.quorate.client.Op;
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateException;
+import io.quorate.client.TooLargeException;
+import io.quorate.client.Transaction;
+import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteDocumentsResult;
+import io.quorate.client.WriteInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/**
+ * Sends a long list as a sequence of requests. Each batch is limited in item count and in bytes.
+ * The server also limits the work per request, which depends on stored data and cannot be
+ * predicted, so a batch that the server rejects as too large is halved and sent again. Each
+ * instance is used once.
+ *
+ * @param <T> an item of the list
+ * @param <R> the result of one request
+ */
+final class BatchSplitter<T, R> {
+  private static final int MAX_ITEMS = 1000;
+  private static final int MAX_TRANSACTION_OPERATIONS = 512;
+  private static final long MAX_BYTES = 1 << 20;
+
+  private final List<T> items;
+  private final int maxItems;
+  private final ToLongFunction<T> size;
+  private final boolean writes;
+  private final List<R> results = new ArrayList<>();
+  private int limit;
+  private int done;
+
+  private BatchSplitter(List<T> items, int maxItems, ToLongFunction<T> size, boolean writes) {
+    this.items = List.copyOf(items);
+    this.maxItems = maxItems;
+    this.size = size;
+    this.writes = writes;
+    this.limit = maxItems;
+  }
+
+  static BatchSplitter<Document, WriteDocumentsResult> upserts(List<Document> documents) {
+    return new BatchSplitter<>(
+        documents,
+        MAX_ITEMS,
+        document -> DocumentCodec.put("", List.of(document)).getSerializedSize(),
+        true);
+  }
+
+  static BatchSplitter<String, DeleteDocumentsResult> deletes(List<String> ids) {
+    return new BatchSplitter<>(ids, MAX_ITEMS, String::length, true);
+  }
+
+  static BatchSplitter<String, DocumentPage> gets(List<String> ids) {
+    return new BatchSplitter<>(ids, MAX_ITEMS, String::length, false);
+  }
+
+  static BatchSplitter<Map.Entry<Bytes, Bytes>, TransactionResult> puts(Map<Bytes, Bytes> entries) {
+    return new BatchSplitter<>(
+        new ArrayList<>(entries.entrySet()),
+        MAX_TRANSACTION_OPERATIONS,
+        entry -> entry.getKey().size() + entry.getValue().size(),
+        true);
+  }
+
+  static BatchSplitter<Bytes, MultiGetResult> keys(List<Bytes> keys) {
+    return new BatchSplitter<>(keys, MAX_ITEMS, Bytes::size, false);
+  }
+
+  /** Sends all batches and returns their results. An empty list is sent as one empty batch. */
+  List<R> send(Function<List<T>, R> request) {
+    do {
+      var batch = next();
+      try {
+        succeeded(batch, request.apply(batch));
+      } catch (QuorateException failure) {
+        shrinkOrThrow(batch, failure);
+      }
+    } while (done < items.size());
+    return results;
+  }
+
+  /** Like {@link #send}, without blocking. */
+  CompletableFuture<List<R>> sendAsync(Function<List<T>, CompletableFuture<R>> request) {
+    var batch = next();
+    return request
+        .apply(batch)
+        .handle(
+            (result, failure) -> {
+              if (failure == null) {
+                succeeded(batch, result);
+              } else if (ClientContext.unwrap(failure) instanceof QuorateException cause) {
+                shrinkOrThrow(batch, cause);
+              } else {
+                throw new CompletionException(ClientContext.unwrap(failure));
+              }
+              return done < items.size();
+            })
+        .thenCompose(
+            more -> more ? sendAsync(request) : CompletableFuture.completedFuture(results));
+  }
+
+  private List<T> next() {
+    var end = done;
+    var bytes = 0L;
+    while (end < items.size() && end - done < limit) {
+      bytes += size.applyAsLong(items.get(end));
+      if (end > done && bytes > MAX_BYTES) {
+        break;
+      }
+      end++;
+    }
+    return items.subList(done, end);
+  }
+
+  private void succeeded(List<T> batch, R result) {
+    results.add(result);
+    done += batch.size();
+    // Increase the batch size again after a success, because the expensive items that made it
+    // shrink may be rare.
+    limit = Math.min(maxItems, limit + limit / 8 + 1);
+  }
+
+  private void shrinkOrThrow(List<T> batch, QuorateException failure) {
+    if (failure instanceof TooLargeException
+        && failure.outcome() == Outcome.NOT_APPLIED
+        && batch.size() > 1) {
+      limit = batch.size() / 2;
+      return;
+    }
+    var applied = failure instanceof ConcernNotMetException ? done + batch.size() : done;
+    if (!writes || applied == 0 || applied == items.size()) {
+      throw failure;
+    }
+    throw KvCalls.incomplete(
+        "the first %d of %d items were applied; retry the call to apply the rest"
+            .formatted(applied, items.size()),
+        failure);
+  }
+
+  static WriteDocumentsResult written(List<WriteDocumentsResult> parts) {
+    return new WriteDocumentsResult(
+        parts.stream().flatMap(part -> part.versions().stream()).toList(), last(parts).write());
+  }
+
+  static DeleteDocumentsResult deleted(List<DeleteDocumentsResult> parts) {
+    return new DeleteDocumentsResult(
+        parts.stream().mapToLong(DeleteDocumentsResult::deleted).sum(), last(parts).write());
+  }
+
+  static DocumentPage page(List<DocumentPage> parts) {
+    return new DocumentPage(
+        parts.stream().flatMap(part -> part.documents().stream()).toList(),
+        Optional.empty(),
+        last(parts).header());
+  }
+
+  static List<Optional<KeyValue>> values(List<MultiGetResult> parts) {
+    return parts.stream().flatMap(part -> part.kvs().stream()).toList();
+  }
+
+  static Transaction transaction(List<Map.Entry<Bytes, Bytes>> entries) {
+    return new Transaction(
+        List.of(),
+        entries.stream().map(entry -> Op.put(entry.getKey(), entry.getValue())).toList(),
+        List.of());
+  }
+
+  static Optional<WriteInfo> lastWrite(List<TransactionResult> parts) {
+    return Optional.of(last(parts).write());
+  }
+
+  private static <P> P last(List<P> parts) {
+    return parts.get(parts.size() - 1);
+  }
+}

@@ -1,0 +1,486 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.Topology;
+import io.quorate.proto.v1.Error;
+import io.quorate.retry.Backoff;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/*
+ * The client keeps one connection to every member in the topology. It connects to the seed
+ * addresses until it has a topology, and whenever no member is reachable. Nodes are identified by
+ * the ID that they report, because a seed address may be reachable from the client when the
+ * member's advertised address is not.
+ *
+ * A broken connection is reopened almost immediately if it had been healthy, and then with a
+ * backoff of up to one second. An unresponsive node is ejected: its connection is closed so that
+ * pending requests move to other nodes. The client reconnects after 1 to 5 s, or sooner if no
+ * other node is healthy. A paused process cannot complete the HTTP/2 handshake, so a successful
+ * connection shows that the node is alive.
+ */
+/**
+ * Tracks the cluster's nodes, the connections to them, and the current leader. Confined to the
+ * event loop, except for {@link #topology}.
+ */
+final class EndpointManager {
+  private static final Logger log = LoggerFactory.getLogger(EndpointManager.class);
+  private static final Topology NONE = new Topology(0, Optional.empty(), List.of());
+
+  private static final long INITIAL_CONNECT_TIMEOUT_MS = 1_000;
+  private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
+
+  /**
+   * How long the client keeps its connections to nodes that are still in the previous epoch. This
+   * gives them time to switch, since all members enter a new epoch at nearly the same time.
+   */
+  private static final long EPOCH_GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The time within which a restarting node is expected to be back. */
+  private static final long RESTART_GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private final ClientEventLoop loop;
+  private final ChannelFactory channels;
+  private final Connection.Events events;
+  private final Set<String> seeds;
+  private final boolean discover;
+  private final Map<String, Endpoint> nodes = new LinkedHashMap<>();
+  private final Backoff reconnectBackoff = new Backoff(40, 1_000);
+  private final Backoff ejectionBackoff = new Backoff(2_000, 5_000);
+  private final Backoff redundantAddressBackoff = new Backoff(1_000, 60_000);
+  private volatile Topology topology = NONE;
+  private final ReadableMembers rotation = new ReadableMembers();
+  private String leaderId = "";
+  private long latestEpoch;
+  private boolean started;
+  private boolean warned;
+
+  /** The {@link System#nanoTime} at which a previously healthy node last went down. */
+  private long lastNodeDownNanos = System.nanoTime();
+
+  private boolean dropScheduled;
+  private boolean closed;
+
+  /**
+   * Creates the member table. If {@code discover} is false, the client connects only to the seeds.
+   */
+  EndpointManager(
+      Collection<String> seeds,
+      boolean discover,
+      ClientEventLoop loop,
+      ChannelFactory channels,
+      Connection.Events events) {
+    this.seeds = new LinkedHashSet<>(seeds);
+    this.discover = discover;
+    this.loop = loop;
+    this.channels = channels;
+    this.events = events;
+  }
+
+  Topology topology() {
+    return topology;
+  }
+
+  /** Connects to the seeds. Only the first call has an effect. */
+  void start() {
+    if (!started) {
+      started = true;
+      for (var seed : seeds) {
+        var node = nodes.computeIfAbsent(seed, Endpoint::new);
+        node.member = !discover;
+        connect(node);
+      }
+    }
+  }
+
+  /** Returns the connected members, or the connected seeds if no member is connected. */
+  List<Endpoint> candidates() {
+    var members =
+        nodes.values().stream()
+            .filter(node -> (node.member || node.substitute) && node.isUp())
+            .toList();
+    return members.isEmpty() ? nodes.values().stream().filter(Endpoint::isUp).toList() : members;
+  }
+
+  @Nullable Endpoint at(String address) {
+    return nodes.get(address);
+  }
+
+  /** Returns the connected node with the given ID or address, or null if there is none. */
+  @Nullable Endpoint connected(String idOrAddress) {
+    var node = nodes.get(idOrAddress);
+    return node != null && node.isUp()
+        ? node
+        : nodes.values().stream()
+            .filter(candidate -> candidate.isUp() && candidate.id.equals(idOrAddress))
+            .findFirst()
+            .orElse(null);
+  }
+
+  /**
+   * Returns the leader, even if it is not connected, or null if it is unknown. If the leader's
+   * advertised address is unreachable, prefers another address that reaches the same node.
+   */
+  @Nullable Endpoint leader() {
+    var address = topology.leader().orElse(null);
+    if (address == null) {
+      return null;
+    }
+    var leader = nodes.get(address);
+    if ((leader != null && leader.isUp()) || leaderId.isEmpty()) {
+      return leader;
+    }
+    var other = connected(leaderId);
+    return other == null ? leader : other;
+  }
+
+  private void connect(Endpoint node) {
+    if (closed || node.connection != null || node.resolving || nodes.get(node.address()) != node) {
+      return;
+    }
+    node.resolving = true;
+    try {
+      loop.dnsExecutor().execute(() -> resolve(node));
+    } catch (Throwable e) {
+      node.resolving = false;
+      onDisconnected(node, e.toString());
+    }
+  }
+
+  private void resolve(Endpoint node) {
+    String error = "";
+    try {
+      var unused = ChannelFactory.resolve(node.address());
+    } catch (UnknownHostException unknown) {
+      error = ChannelFactory.UNRESOLVED_MESSAGE;
+    } catch (RuntimeException | java.lang.Error failed) {
+      error = failed.toString();
+    }
+    var result = error;
+    loop.run(() -> resolved(node, result));
+  }
+
+  private void resolved(Endpoint node, String error) {
+    node.resolving = false;
+    if (closed || node.connection != null || nodes.get(node.address()) != node) {
+      return;
+    }
+    if (!error.isEmpty()) {
+      onDisconnected(node, error);
+      return;
+    }
+    // Each connection attempt starts from scratch, so later attempts get a longer timeout in case
+    // the network is slow or this machine is busy.
+    var connectTimeoutMs = connectTimeoutMs(node);
+    Connection connection;
+    try {
+      connection = new Connection(node, loop, channels, connectTimeoutMs, events);
+    } catch (IllegalArgumentException e) {
+      node.downReason = String.valueOf(e.getMessage());
+      return;
+    }
+    node.connection = connection;
+    node.connectStartNanos = System.nanoTime();
+    connection.open();
+    var unused =
+        loop.schedule(
+            () -> {
+              if (!connection.isUp() && node.connection == connection) {
+                connection.close("connection timed out after " + connectTimeoutMs + " ms");
+              }
+            },
+            TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
+  }
+
+  private static long connectTimeoutMs(Endpoint node) {
+    return Math.min(
+        MAX_CONNECT_TIMEOUT_MS, INITIAL_CONNECT_TIMEOUT_MS * (1L << (2 * node.timeouts)));
+  }
+
+  /** Handles a connection that has just been established. */
+  void onConnected(Connection connection) {
+    log.debug("{} is up", connection.node());
+    closeOlderEpochs(connection.epoch());
+    connection.node().suspect = false;
+    connection.node().timeouts = 0;
+    connection.node().connectStartNanos = 0;
+    findSubstitutes();
+    if (topology.nodes().isEmpty() || connection.node().member) {
+      dropUnusedEndpoints();
+    }
+  }
+
+  private void closeOlderEpochs(long epoch) {
+    for (var node : List.copyOf(nodes.values())) {
+      var connection = node.connection;
+      if (connection != null && connection.isUp() && connection.epoch() < epoch) {
+        connection.close(Connection.OUTDATED_EPOCH);
+      }
+    }
+  }
+
+  /** Handles a failed or closed connection, and schedules a reconnect. */
+  void onDisconnected(Endpoint node, String reason) {
+    log.debug("{} is down: {}", node, reason);
+    node.downReason = reason;
+    node.connection = null;
+    // The transport gives up on an address after half of the connect timeout, so a connection
+    // attempt that fails after that long counts as a timeout.
+    if (node.connectStartNanos != 0
+        && System.nanoTime() - node.connectStartNanos
+            >= TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs(node) / 2)) {
+      node.timeouts = Math.min(node.timeouts + 1, 4);
+    }
+    node.connectStartNanos = 0;
+    if (node.failures == 0) {
+      lastNodeDownNanos = System.nanoTime();
+    }
+    if (node.isWrongCluster() && !warned) {
+      warned = true;
+      log.warn("ignoring node {}: {}", node, reason);
+    }
+    if (nodes.get(node.address()) != node || closed) {
+      return;
+    }
+    var anyHealthy = nodes.values().stream().anyMatch(Endpoint::isHealthy);
+    var reachedElsewhere = !node.id.isEmpty() && connected(node.id) != null;
+    var delay =
+        (reachedElsewhere
+                ? redundantAddressBackoff
+                : node.suspect && anyHealthy ? ejectionBackoff : reconnectBackoff)
+            .delay(node.failures);
+    node.suspect = false;
+    node.failures++;
+    var unused = loop.schedule(() -> connect(node), delay);
+    if (nodes.values().stream().noneMatch(candidate -> candidate.member && candidate.isUp())) {
+      seeds.forEach(seed -> connectNow(nodes.computeIfAbsent(seed, Endpoint::new), node));
+    }
+  }
+
+  private void connectNow(Endpoint node, Endpoint except) {
+    if (node != except && node.failures == 0) {
+      connect(node);
+    }
+  }
+
+  /** Marks a node as healthy after it has responded to a request. */
+  void onResponse(Endpoint node) {
+    node.failures = 0;
+    node.suspect = false;
+  }
+
+  /**
+   * Marks a node as suspect because a response is overdue. The client pings the node and avoids it
+   * until it responds, and closes the connection if it does not.
+   */
+  void suspect(Endpoint node) {
+    var connection = node.connection;
+    if (node.suspect || connection == null) {
+      return;
+    }
+    node.suspect = true;
+    log.debug("{} is unresponsive; sending a ping", node);
+    var pingNanos = System.nanoTime();
+    connection.ping();
+    var unused =
+        loop.schedule(
+            () -> {
+              if (node.connection != connection) {
+                return;
+              }
+              if (connection.lastReceivedNanos() - pingNanos < 0) {
+                connection.close("disconnected because the node did not respond to a ping");
+              } else {
+                node.suspect = false;
+              }
+            },
+            node.roundTrip.timeoutNanos());
+  }
+
+  /**
+   * Applies a topology that a node has pushed, unless it is older than the current one.
+   *
+   * @return whether the topology names a new leader, or the same leader in a different term
+   */
+  boolean update(Connection from, io.quorate.proto.v1.Topology pushed) {
+    from.node().id = pushed.getSelf();
+    if (from.epoch() > latestEpoch) {
+      latestEpoch = from.epoch();
+      var unused = loop.schedule(() -> closeOlderEpochs(latestEpoch), EPOCH_GRACE_NANOS);
+    }
+    var current = topology;
+    var leader = leader();
+    var older = Long.compareUnsigned(pushed.getTerm(), current.term()) < 0;
+    if (older && leader != null && leader.isUp()) {
+      return false;
+    }
+    // A follower that has lost contact with the leader reports no leader for the same term. Trust
+    // such a report only if it comes from the leader itself.
+    if (pushed.getTerm() == current.term()
+        && pushed.getLeader().isEmpty()
+        && leader != null
+        && leader.isUp()
+        && from.node() != leader) {
+      return false;
+    }
+    setTopology(ProtoDecoder.topology(rotation.merge(pushed)));
+    log.debug("topology from {}: {}", from.node(), topology);
+    if (pushed.getNodesCount() > 0) {
+      applyMembers(topology.nodes());
+    }
+    return topology.leader().isPresent()
+        && (topology.term() != current.term() || !topology.leader().equals(current.leader()));
+  }
+
+  /** Applies the leader hint from a node's error response. */
+  void applyLeaderHint(String address) {
+    if (topology.nodes().stream().anyMatch(node -> node.address().equals(address))) {
+      setTopology(new Topology(topology.term(), Optional.of(address), topology.nodes()));
+    }
+  }
+
+  private void setTopology(Topology updated) {
+    topology = updated;
+    leaderId =
+        updated.nodes().stream()
+            .filter(node -> updated.leader().filter(node.address()::equals).isPresent())
+            .map(Topology.Node::id)
+            .findFirst()
+            .orElse("");
+  }
+
+  private void applyMembers(List<Topology.Node> members) {
+    if (discover) {
+      nodes.values().forEach(node -> node.member = false);
+      members.forEach(
+          candidate -> nodes.computeIfAbsent(candidate.address(), Endpoint::new).member = true);
+    }
+    for (var described : members) {
+      var node = nodes.get(described.address());
+      if (node == null) {
+        continue;
+      }
+      node.updateFrom(described);
+      if (node.failures == 0) {
+        connect(node);
+      }
+    }
+    findSubstitutes();
+    dropUnusedEndpoints();
+  }
+
+  private void findSubstitutes() {
+    for (var node : nodes.values()) {
+      node.substitute = false;
+      for (var member : topology.nodes()) {
+        var advertised = nodes.get(member.address());
+        if (!node.id.isEmpty()
+            && node.id.equals(member.id())
+            && node != advertised
+            && (advertised == null || !advertised.isUp())) {
+          node.updateFrom(member);
+          node.substitute = true;
+        }
+      }
+    }
+  }
+
+  /**
+   * Once a member is connected, drops the endpoints that are no longer needed: former members, and
+   * seed addresses that duplicate a member's reachable advertised address.
+   */
+  private void dropUnusedEndpoints() {
+    if (nodes.values().stream().noneMatch(node -> node.member && node.isUp())) {
+      return;
+    }
+    for (var node : List.copyOf(nodes.values())) {
+      var connection = node.connection;
+      if (node.member || node.substitute) {
+        continue;
+      }
+      if (connection != null && !connection.isIdle()) {
+        scheduleDrop();
+        continue;
+      }
+      nodes.remove(node.address());
+      if (connection != null) {
+        connection.close("the address is not a member of the cluster");
+      }
+    }
+  }
+
+  private void scheduleDrop() {
+    if (!dropScheduled) {
+      dropScheduled = true;
+      var unused =
+          loop.schedule(
+              () -> {
+                dropScheduled = false;
+                dropUnusedEndpoints();
+              },
+              TimeUnit.SECONDS.toNanos(1));
+    }
+  }
+
+  /**
+   * Returns the error from a node that is reachable but not serving yet, or null if there is none.
+   */
+  @Nullable Error rejection() {
+    return nodes.values().stream()
+        .filter(node -> !node.isUp())
+        .map(node -> node.rejection)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns the "wrong cluster" error that a node has sent, if further retries are pointless: no
+   * node of the client's own cluster is connected, and the unreachable nodes have had time to
+   * restart. Returns null otherwise.
+   */
+  @Nullable Error wrongClusterError() {
+    if (nodes.values().stream().anyMatch(Endpoint::isUp)) {
+      return null;
+    }
+    var foreignNodes = nodes.values().stream().filter(Endpoint::isWrongCluster).toList();
+    return !foreignNodes.isEmpty()
+            && (foreignNodes.size() == nodes.size()
+                || System.nanoTime() - lastNodeDownNanos > RESTART_GRACE_NANOS)
+        ? foreignNodes.get(0).rejection
+        : null;
+  }
+
+  /**
+   * Returns one line per disconnected node with the reason, for example {@code n1 127.0.0.1:7400:
+   * connection refused}.
+   */
+  List<String> downReasons() {
+    return nodes.values().stream()
+        .filter(node -> !node.isUp())
+        .map(
+            node ->
+                node + ": " + (node.downReason.isEmpty() ? "not connected yet" : node.downReason))
+        .toList();
+  }
+
+  void close() {
+    closed = true;
+    for (var node : new ArrayList<>(nodes.values())) {
+      if (node.connection != null) {
+        node.connection.close("the client is closed");
+      }
+    }
+  }
+}

@@ -1,0 +1,372 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.Bytes;
+import io.quorate.client.ClientSettings;
+import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.Consistency;
+import io.quorate.client.DeleteOptions;
+import io.quorate.client.DeleteRangeResult;
+import io.quorate.client.DeleteResult;
+import io.quorate.client.GetResult;
+import io.quorate.client.HistoryRecording;
+import io.quorate.client.KeyValue;
+import io.quorate.client.MultiGetResult;
+import io.quorate.client.Op;
+import io.quorate.client.OpResult;
+import io.quorate.client.Outcome;
+import io.quorate.client.Precondition;
+import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.PutOptions;
+import io.quorate.client.PutResult;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ResponseHeader;
+import io.quorate.client.Transaction;
+import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteInfo;
+import io.quorate.history.BytesEncoder;
+import io.quorate.history.OperationCompletion;
+import io.quorate.history.OperationKind;
+import io.quorate.history.RecordedOperation;
+import io.quorate.history.Recorder;
+import io.quorate.history.RecorderOptions;
+import io.quorate.history.Version;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the client's operations in a {@link Recorder}, modeling each key as a register.
+ *
+ * <ul>
+ *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
+ *       a version precondition records the expected version and, if it is rejected, the actual
+ *       version.
+ *   <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
+ *       at any time.
+ *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
+ *       branch is known, either branch may have run.
+ *   <li>NOT_APPLIED is recorded as {@code fail}. UNKNOWN, a put acknowledged before commit, and an
+ *       internal error are recorded as {@code info}. A write whose concern was not met is {@code
+ *       ok}, because it remains applied. A failed read is always {@code fail}.
+ * </ul>
+ */
+final class OperationRecorder implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(OperationRecorder.class);
+
+  /** A callback that records the outcome of a call when the call completes. */
+  interface Pending<T> {
+    void done(@Nullable T result, @Nullable Throwable failure);
+  }
+
+  private final HistoryRecording recording;
+  private final Recorder recorder;
+
+  OperationRecorder(HistoryRecording recording, ClientSettings settings) {
+    this.recording = recording;
+    var options =
+        new RecorderOptions(recording.sampleRatio(), recording.hashValues(), recording.capacity());
+    var session = settings.clientName() + "-" + UUID.randomUUID().toString().substring(0, 8);
+    try {
+      recorder = Recorder.open(recording.file(), session, options);
+    } catch (IOException failed) {
+      throw new UncheckedIOException("cannot open the history file " + recording.file(), failed);
+    }
+  }
+
+  Pending<PutResult> put(Bytes key, Bytes value, PutOptions options, CallScope scope) {
+    var text = value(value);
+    var put =
+        options.precondition().absent()
+            ? invoke(OperationKind.CAS, key, Arrays.asList(null, text))
+            : invoke(OperationKind.WRITE, key, text, expected(options.precondition()));
+    var leased = options.leaseId() != 0 ? leaseExpiry(key) : null;
+    return (result, failure) -> {
+      if (result == null) {
+        failed(put, failure, scope.attempts());
+      } else if (result.tentative()) {
+        put.info(written(null, result.write()).withAttempts(scope.attempts()));
+      } else {
+        var version = version(result.createIndex(), result.version());
+        put.ok(written(version, result.write()).withAttempts(scope.attempts()));
+      }
+      recordFailOrInfo(leased, failure);
+    };
+  }
+
+  Pending<DeleteResult> delete(Bytes key, DeleteOptions options, CallScope scope) {
+    var delete = invoke(OperationKind.DELETE, key, null, expected(options.precondition()));
+    return (result, failure) -> {
+      if (result == null) {
+        failed(delete, failure, scope.attempts());
+      } else {
+        delete.ok(written(null, result.write()).withAttempts(scope.attempts()));
+      }
+    };
+  }
+
+  Pending<DeleteRangeResult> deleteRange(Bytes start, Bytes end) {
+    var delete = range(start, end);
+    return (result, failure) -> {
+      if (result == null) {
+        failed(delete, failure);
+      } else {
+        delete.ok(written(null, result.write()));
+      }
+    };
+  }
+
+  Pending<GetResult> get(Bytes key, Consistency consistency, CallScope scope) {
+    var read = invoke(OperationKind.READ, key, null);
+    return (result, failure) -> {
+      if (result == null) {
+        read.fail(OperationCompletion.NONE.withAttempts(scope.attempts()));
+      } else {
+        read(read, result.kv(), result.header(), consistency, scope.attempts());
+      }
+    };
+  }
+
+  Pending<MultiGetResult> multiGet(List<Bytes> keys, Consistency consistency) {
+    var reads = keys.stream().map(key -> invoke(OperationKind.READ, key, null)).toList();
+    return (result, failure) -> {
+      for (var i = 0; i < reads.size(); i++) {
+        if (result == null) {
+          reads.get(i).fail();
+        } else {
+          read(reads.get(i), result.kvs().get(i), result.header(), consistency, 1);
+        }
+      }
+    };
+  }
+
+  Pending<TransactionResult> transaction(Transaction transaction) {
+    var then = transaction.then().stream().map(this::step).toList();
+    var otherwise = transaction.otherwise().stream().map(this::step).toList();
+    return (response, failure) -> {
+      var result = response == null ? resultOfUnmetConcern(failure) : response;
+      if (result == null) {
+        then.forEach(step -> step.failed(failure));
+        otherwise.forEach(step -> step.failed(failure));
+        return;
+      }
+      var taken = result.succeeded() ? then : otherwise;
+      (result.succeeded() ? otherwise : then).forEach(Step::notTaken);
+      for (var i = 0; i < taken.size(); i++) {
+        done(taken.get(i), result.results().get(i), result.write());
+      }
+    };
+  }
+
+  /**
+   * Extracts the transaction's result from a failure that only reports an unmet write concern, in
+   * which case the transaction was still applied. Returns null for any other failure.
+   */
+  private static @Nullable TransactionResult resultOfUnmetConcern(@Nullable Throwable failure) {
+    return failure != null
+            && ClientContext.unwrap(failure) instanceof ConcernNotMetException unmet
+            && unmet.result().orElse(null) instanceof OpResult.Transaction done
+        ? new TransactionResult(done.succeeded(), done.results(), unmet.write().orElseThrow())
+        : null;
+  }
+
+  /**
+   * One recorded operation of a transaction and, for a put with a lease, the delete that models the
+   * lease's expiry.
+   */
+  private record Step(
+      @Nullable RecordedOperation recorded, @Nullable RecordedOperation leaseExpiry) {
+    void notTaken() {
+      if (recorded != null) {
+        recorded.fail();
+      }
+      if (leaseExpiry != null) {
+        leaseExpiry.fail();
+      }
+    }
+
+    void failed(@Nullable Throwable failure) {
+      // Never record the operation as successful, because it is unknown which branch of the
+      // transaction ran.
+      recordFailOrInfo(recorded, failure);
+      recordFailOrInfo(leaseExpiry, failure);
+    }
+  }
+
+  private Step step(Op operation) {
+    if (operation instanceof Op.Put put) {
+      var leased = put.leaseId() == 0 ? null : leaseExpiry(put.key());
+      return new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
+    }
+    if (operation instanceof Op.Delete delete) {
+      return new Step(invoke(OperationKind.DELETE, delete.key(), null), null);
+    }
+    if (operation instanceof Op.DeleteRange range) {
+      return new Step(range(range.start(), range.end()), null);
+    }
+    if (operation instanceof Op.Get get) {
+      return new Step(invoke(OperationKind.READ, get.key(), null), null);
+    }
+    return new Step(null, null); // document operations are not recorded
+  }
+
+  private void done(Step step, OpResult result, WriteInfo write) {
+    var recorded = step.recorded();
+    if (recorded == null) {
+      return;
+    }
+    if (result instanceof OpResult.Get got) {
+      var version = got.kv().map(OperationRecorder::version).orElse(null);
+      recorded.ok(value(got.kv()), written(version, write));
+    } else if (result instanceof OpResult.Put put) {
+      recorded.ok(written(version(put.createIndex(), put.version()), write));
+    } else if (result instanceof OpResult.DeleteRange range && range.more()) {
+      // The range was only partly deleted, so record an unknown outcome for its keys.
+      recorded.info();
+    } else {
+      recorded.ok(written(null, write));
+    }
+    recordFailOrInfo(step.leaseExpiry(), null);
+  }
+
+  private RecordedOperation invoke(String f, Bytes key, @Nullable Object value) {
+    return invoke(f, key, value, null);
+  }
+
+  private RecordedOperation invoke(
+      String f, Bytes key, @Nullable Object value, @Nullable Version expected) {
+    return recorder.invoke(f, text(key), value, expected);
+  }
+
+  private RecordedOperation range(Bytes start, Bytes end) {
+    return recorder.invoke(OperationKind.DELETE_RANGE, null, List.of(text(start), text(end)));
+  }
+
+  /**
+   * Records a delete of the key in the history to model the expiry of its lease, which may happen
+   * at any time.
+   */
+  private RecordedOperation leaseExpiry(Bytes key) {
+    return invoke(OperationKind.DELETE, key, null);
+  }
+
+  private static void recordFailOrInfo(
+      @Nullable RecordedOperation write, @Nullable Throwable failure) {
+    if (write == null) {
+      return;
+    }
+    if (isNotApplied(failure)) {
+      write.fail();
+    } else {
+      write.info();
+    }
+  }
+
+  private static void failed(RecordedOperation write, @Nullable Throwable failure) {
+    failed(write, failure, 1);
+  }
+
+  private static void failed(RecordedOperation write, @Nullable Throwable failure, long attempts) {
+    var completion = unsuccessful(failure).withAttempts(attempts);
+    if (failure != null && ClientContext.unwrap(failure) instanceof ConcernNotMetException) {
+      write.ok(completion);
+    } else if (isNotApplied(failure)) {
+      write.fail(completion);
+    } else {
+      write.info(completion);
+    }
+  }
+
+  private static OperationCompletion unsuccessful(@Nullable Throwable failure) {
+    var cause = failure == null ? null : ClientContext.unwrap(failure);
+    if (cause instanceof PreconditionFailedException rejected) {
+      return OperationCompletion.rejected(new Version(0, rejected.currentVersion()));
+    }
+    if (cause instanceof ConcernNotMetException unmet && unmet.write().isPresent()) {
+      var version =
+          unmet.result().orElse(null) instanceof OpResult.Put put
+              ? version(put.createIndex(), put.version())
+              : null;
+      return written(version, unmet.write().get());
+    }
+    return OperationCompletion.NONE;
+  }
+
+  private static boolean isNotApplied(@Nullable Throwable failure) {
+    return failure != null
+        && ClientContext.unwrap(failure) instanceof QuorateException exception
+        && exception.outcome() == Outcome.NOT_APPLIED;
+  }
+
+  private void read(
+      RecordedOperation read,
+      Optional<KeyValue> found,
+      ResponseHeader header,
+      Consistency consistency,
+      long attempts) {
+    var name = consistency.toString().split(":", 2)[0].toLowerCase(Locale.ROOT);
+    var staleness = header.staleness().map(Duration::toMillis).orElse(null);
+    var version = found.map(OperationRecorder::version).orElse(null);
+    var completion = new OperationCompletion(version, header.node(), null, name, staleness);
+    read.ok(value(found), completion.withAttempts(attempts));
+  }
+
+  private @Nullable String value(Optional<KeyValue> found) {
+    return found.map(kv -> value(kv.value())).orElse(null);
+  }
+
+  private String value(Bytes value) {
+    return recorder.value(value.toByteArray());
+  }
+
+  private static String text(Bytes key) {
+    return BytesEncoder.of(key.toByteArray());
+  }
+
+  /** Returns the version that the precondition requires, or null if it requires none. */
+  private static @Nullable Version expected(Precondition precondition) {
+    return precondition.version() == 0 && precondition.createIndex() == 0
+        ? null
+        : new Version(precondition.createIndex(), precondition.version());
+  }
+
+  private static Version version(KeyValue kv) {
+    return new Version(kv.createIndex(), kv.version());
+  }
+
+  /** Returns the version from a response, or null if the response has none. */
+  private static @Nullable Version version(long createIndex, long version) {
+    return version == 0 ? null : new Version(createIndex, version);
+  }
+
+  private static OperationCompletion written(@Nullable Version version, WriteInfo write) {
+    return new OperationCompletion(
+        version, write.node(), write.operationId().toString(), null, null);
+  }
+
+  /** Flushes and closes the history file, and logs a warning if the history is incomplete. */
+  @Override
+  public void close() {
+    try {
+      recorder.close();
+    } catch (IOException failed) {
+      LOG.warn(
+          "failed to write history file {}; the history is incomplete", recording.file(), failed);
+    }
+    var statistics = recorder.statistics();
+    if (statistics.dropped() > 0) {
+      LOG.warn(
+          "history file {} is missing {} dropped operations; the affected keys are marked in the"
+              + " file and cannot be checked",
+          recording.file(),
+          statistics.dropped());
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package io.quorate.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.quorate.client.Bytes;
+import io.quorate.client.ConsistencyToken;
+import io.quorate.client.KeyValue;
+import io.quorate.client.Lease;
+import io.quorate.client.LeaseInfo;
+import io.quorate.client.OpResult;
+import io.quorate.client.OperationId;
+import io.quorate.client.ResponseHeader;
+import io.quorate.client.Topology;
+import io.quorate.client.WriteConcern;
+import io.quorate.client.WriteInfo;
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.LeaseResult;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.WriteReply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Converts protobuf messages to the client's API types. */
+final class ProtoDecoder {
+  private ProtoDecoder() {}
+
+  static Bytes bytes(ByteString bytes) {
+    return Bytes.copyOf(bytes.asReadOnlyByteBuffer());
+  }
+
+  static ConsistencyToken token(io.quorate.proto.v1.ConsistencyToken token) {
+    return new ConsistencyToken(
+        bytes(token.getGroup()), token.getEpoch(), token.getTerm(), token.getIndex());
+  }
+
+  static KeyValue keyValue(io.quorate.proto.v1.KeyValue kv) {
+    return new KeyValue(
+        bytes(kv.getKey()),
+        bytes(kv.getValue()),
+        kv.getVersion(),
+        kv.getCreateIndex(),
+        kv.getModifyIndex(),
+        nonZero(kv.getLeaseId()));
+  }
+
+  static List<KeyValue> keyValues(List<io.quorate.proto.v1.KeyValue> kvs) {
+    return kvs.stream().map(ProtoDecoder::keyValue).toList();
+  }
+
+  static Optional<KeyValue> found(GetResult result) {
+    return result.getFound() ? Optional.of(keyValue(result.getKv())) : Optional.empty();
+  }
+
+  static ResponseHeader header(io.quorate.proto.v1.ResponseHeader header) {
+    return new ResponseHeader(
+        header.getNode(),
+        header.getRole(),
+        header.getEpoch(),
+        header.getTerm(),
+        header.getAppliedIndex(),
+        nonZero(header.getReadIndex()),
+        header.getMethod(),
+        header.getStalenessMs() < 0
+            ? Optional.empty()
+            : Optional.of(Duration.ofMillis(header.getStalenessMs())),
+        token(header.getToken()));
+  }
+
+  static WriteInfo writeInfo(WriteReply reply, OperationId operation) {
+    return new WriteInfo(
+        token(reply.getToken()),
+        concern(reply.getConcern()),
+        reply.getAcknowledgedByList(),
+        reply.getDuplicate(),
+        operation,
+        reply.getNode());
+  }
+
+  private static WriteConcern concern(Concern concern) {
+    var kind =
+        switch (concern.getKind()) {
+          case ALL -> WriteConcern.Kind.ALL;
+          case MEMBERS -> WriteConcern.Kind.MEMBERS;
+          case LOCAL -> WriteConcern.Kind.LOCAL;
+          case DEFAULT -> WriteConcern.Kind.DEFAULT;
+          case MAJORITY, UNRECOGNIZED -> WriteConcern.Kind.MAJORITY;
+        };
+    var members = kind == WriteConcern.Kind.MEMBERS ? Math.max(1, concern.getMembers()) : 0;
+    return new WriteConcern(kind, members, concern.getApplied());
+  }
+
+  /**
+   * Converts the protobuf result of an applied operation. The caller must already have turned a
+   * rejection into an exception.
+   */
+  static OpResult result(OperationResult result) {
+    return switch (result.getKindCase()) {
+      case PUT -> {
+        var put = result.getPut();
+        yield new OpResult.Put(
+            put.getVersion(),
+            put.getCreateIndex(),
+            put.hasPrevious() ? Optional.of(keyValue(put.getPrevious())) : Optional.empty());
+      }
+      case DELETE -> {
+        var delete = result.getDelete();
+        yield new OpResult.Delete(
+            delete.getDeleted(),
+            delete.hasPrevious() ? Optional.of(keyValue(delete.getPrevious())) : Optional.empty());
+      }
+      case DELETE_RANGE -> {
+        var range = result.getDeleteRange();
+        yield new OpResult.DeleteRange(
+            range.getDeleted(), range.getMore(), bytes(range.getResume()));
+      }
+      case TRANSACTION -> {
+        var transaction = result.getTransaction();
+        yield new OpResult.Transaction(
+            transaction.getSucceeded(),
+            transaction.getResultsList().stream().map(ProtoDecoder::result).toList());
+      }
+      case GET -> new OpResult.Get(found(result.getGet()));
+      case LEASE -> {
+        var lease = result.getLease();
+        // Drop the recorded remaining time, because the lease may have been granted long ago.
+        var recorded = lease(lease.toBuilder().clearRemainingMs().build(), System.nanoTime());
+        yield new OpResult.LeaseChange(recorded, lease.getKeysDeleted(), lease.getMore());
+      }
+      case COLLECTION ->
+          new OpResult.CollectionChange(
+              DocumentCodec.collection(result.getCollection().getCollection()));
+      case PUT_DOCUMENTS -> new OpResult.PutDocuments(result.getPutDocuments().getVersionsList());
+      case DELETE_DOCUMENTS ->
+          new OpResult.DeleteDocuments(
+              result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
+      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+    };
+  }
+
+  static Lease lease(LeaseResult lease, long sentNanos) {
+    return new Lease(
+        lease.getLeaseId(),
+        Duration.ofMillis(lease.getTtlMs()),
+        Duration.ofMillis(lease.getRemainingMs()),
+        sentNanos);
+  }
+
+  static LeaseInfo leaseInfo(io.quorate.proto.v1.LeaseInfo lease, long sentNanos) {
+    return new LeaseInfo(
+        new Lease(
+            lease.getLeaseId(),
+            Duration.ofMillis(lease.getTtlMs()),
+            Duration.ofMillis(lease.getRemainingMs()),
+            sentNanos),
+        lease.getKeys());
+  }
+
+  static Topology topology(io.quorate.proto.v1.Topology topology) {
+    return new Topology(
+        topology.getTerm(),
+        nonEmpty(topology.getLeader()),
+        topology.getNodesList().stream()
+            .map(
+                node ->
+                    new Topology.Node(
+                        node.getName(),
+                        node.getAddress(),
+                        node.getVoter(),
+                        node.getServing(),
+                        node.getId(),
+                        nonEmpty(node.getRegion()),
+                        node.hasReadWeight() ? node.getReadWeight() : 1))
+            .toList());
+  }
+
+  /** Converts a protobuf string in which the empty string means absent. */
+  static Optional<String> nonEmpty(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(text);
+  }
+
+  /** Converts a protobuf number in which zero means absent. */
+  static OptionalLong nonZero(long value) {
+    return value == 0 ? OptionalLong.empty() : OptionalLong.of(value);
+  }
+}

@@ -1,0 +1,250 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.Election;
+import io.quorate.client.NodeStatus;
+import io.quorate.client.ReplicaState;
+import io.quorate.client.ReplicationLag;
+import io.quorate.client.ReplicationMode;
+import io.quorate.client.ReplicationStats;
+import io.quorate.client.ReplicationStatus;
+import io.quorate.client.ResyncStatus;
+import io.quorate.client.ScrubReport;
+import io.quorate.proto.v1.BackupStatus;
+import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.proto.v1.UnreplicatedWrites;
+import io.quorate.status.DerivedStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** Converts protobuf status messages to the client's API records. */
+public final class StatusDecoder {
+  private StatusDecoder() {}
+
+  static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus reply) {
+    // During a rolling upgrade, the reply can come from a server that sends no derived fields.
+    var status = reply.hasSummary() ? reply : DerivedStatus.addTo(reply.toBuilder()).build();
+    var nodes = status.getNodesList().stream().map(StatusDecoder::node).toList();
+    return new ClusterStatus(
+        status.getCluster(),
+        status.getGroupId(),
+        constant(status.getMode(), ClusterStatus.Mode.UNKNOWN),
+        status.getEpoch(),
+        status.getTerm(),
+        text(status.getLeader()),
+        status.getCommitIndex(),
+        new ClusterStatus.Health(
+            status.getWritable(),
+            status.getHealthy(),
+            text(status.getReason()),
+            status.getFailureTolerance(),
+            status.hasAtRisk() ? Optional.of(unreplicated(status.getAtRisk())) : Optional.empty(),
+            status.getWarningsList()),
+        status.getSuccessorsList(),
+        status.hasReplication()
+            ? Optional.of(writeQuorum(status.getReplication()))
+            : Optional.empty(),
+        replication(status, nodes),
+        status.hasBackup() ? Optional.of(backup(status.getBackup())) : Optional.empty(),
+        nodes);
+  }
+
+  private static ClusterStatus.Unreplicated unreplicated(UnreplicatedWrites risk) {
+    return new ClusterStatus.Unreplicated(
+        risk.getOperations(), risk.getBytes(), duration(true, risk.getAgeMs()));
+  }
+
+  private static ClusterStatus.WriteQuorum writeQuorum(ReplicationModeStatus quorum) {
+    return new ClusterStatus.WriteQuorum(
+        constant(quorum.getMode(), ReplicationMode.UNKNOWN),
+        quorum.getSyncQuorum(),
+        quorum.getMembers(),
+        quorum.getDesiredMembers(),
+        text(quorum.getPrimary()),
+        quorum.getAutoFailover());
+  }
+
+  private static ClusterStatus.Backup backup(BackupStatus backup) {
+    return new ClusterStatus.Backup(
+        backup.getRepository(),
+        Duration.ofMillis(backup.getIntervalMs()),
+        text(backup.getLatestId()),
+        duration(backup.hasAgeMs(), backup.getAgeMs()),
+        backup.getFailures());
+  }
+
+  private static ReplicationStatus replication(
+      io.quorate.proto.v1.ClusterStatus status, List<NodeStatus> nodes) {
+    var summary = status.getSummary();
+    var mode = status.hasReplication() ? status.getReplication().getMode() : status.getMode();
+    return new ReplicationStatus(
+        constant(mode, ReplicationMode.UNKNOWN),
+        nodes.stream().filter(node -> node.id().equals(summary.getPrimaryId())).findFirst(),
+        nodes.stream().filter(node -> summary.getReplicaIdsList().contains(node.id())).toList(),
+        summary.getConnectedReplicas(),
+        summary.getUpToDate(),
+        duration(summary.hasMaxLagMs(), summary.getMaxLagMs()),
+        new ReplicationStats(
+            summary.getBytesSent(),
+            summary.getBytesReceived(),
+            instant(summary.getLastContactMs()),
+            count(summary.hasMaxLagOperations(), summary.getMaxLagOperations()),
+            count(summary.hasMaxCheckpointBytes(), summary.getMaxCheckpointBytes()),
+            status.getNodesList().stream()
+                .filter(node -> node.getNodeId().equals(summary.getPrimaryId()))
+                .mapToLong(io.quorate.proto.v1.NodeStatus::getReplicationLogSize)
+                .findFirst()));
+  }
+
+  static NodeStatus node(io.quorate.proto.v1.NodeStatus node) {
+    return new NodeStatus(
+        node.getId(),
+        node.getNodeId(),
+        new NodeStatus.Addresses(node.getAddress(), text(node.getRaft()), text(node.getHttp())),
+        text(node.getRegion()),
+        text(node.getVersion()),
+        constant(node.getRole(), NodeStatus.Role.UNKNOWN),
+        node.getVoter(),
+        constant(node.getState(), NodeStatus.State.UNKNOWN),
+        node.getReachable(),
+        text(node.getReason()),
+        new NodeStatus.Raft(
+            node.getTerm(),
+            text(node.getLeader()),
+            node.getLeaderReady(),
+            node.getCommitIndex(),
+            node.getAppliedIndex(),
+            node.getLogStartIndex(),
+            node.getLogBytes()),
+        new NodeStatus.Storage(
+            node.getDurableIndex(),
+            node.getOperations(),
+            node.getKeys(),
+            count(node.hasDataBytes(), node.getDataBytes()),
+            text(node.getDigest()).map(root -> new NodeStatus.Digest(root, node.getDigestIndex())),
+            instant(node.getTimeMs())),
+        new NodeStatus.Progress(
+            constant(node.getReplicaState(), ReplicaState.UNKNOWN),
+            lag(node),
+            duration(node.hasCatchUpMs(), node.getCatchUpMs()),
+            instant(node.getLastHeardMs()),
+            !node.hasServesReads() || node.getServesReads()),
+        new NodeStatus.Traffic(
+            count(node.hasLogBytesSent(), node.getLogBytesSent()),
+            node.getLogBytesReceived(),
+            node.getBytesReceived(),
+            node.getFullSyncs(),
+            count(node.hasCheckpointBytes(), node.getCheckpointBytes())),
+        node.hasClockOffsetMs()
+            ? Optional.of(Duration.ofMillis(node.getClockOffsetMs()))
+            : Optional.empty());
+  }
+
+  /**
+   * Returns the lag in a node's status. The embedded node uses this method for its local status.
+   *
+   * @param node the status message
+   * @return the lag
+   */
+  public static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
+    return new ReplicationLag(
+        count(node.hasLagEntries(), node.getLagEntries()),
+        count(node.hasLagOperations(), node.getLagOperations()),
+        count(node.hasLagBytes(), node.getLagBytes()),
+        duration(node.hasLagMs(), node.getLagMs()));
+  }
+
+  static Election election(io.quorate.proto.v1.Election election) {
+    return new Election(
+        Instant.ofEpochMilli(election.getTimeMs()),
+        election.getTerm(),
+        text(election.getFrom()),
+        election.getTo(),
+        election.getTrigger(),
+        election.getCause(),
+        text(election.getKind()).map(kind -> constant(kind, Election.Kind.UNKNOWN)),
+        election.getReported(),
+        election.getVotes() > 0 ? OptionalInt.of(election.getVotes()) : OptionalInt.empty(),
+        new Election.Timing(
+            duration(true, election.getDetectedMs()),
+            duration(true, election.getElectedMs()),
+            duration(true, election.getUnavailableMs())),
+        new Election.InFlight(
+            count(true, election.getInheritedEntries()),
+            count(true, election.getUnknownEntries())));
+  }
+
+  /** Returns the constant whose {@code toString} is the label, or the fallback if there is none. */
+  private static <E extends Enum<E>> E constant(String label, E fallback) {
+    return Stream.of(fallback.getDeclaringClass().getEnumConstants())
+        .filter(value -> value.toString().equals(label))
+        .findFirst()
+        .orElse(fallback);
+  }
+
+  private static Optional<String> text(String value) {
+    return value.isEmpty() ? Optional.empty() : Optional.of(value);
+  }
+
+  private static OptionalLong count(boolean present, long value) {
+    return present && value >= 0 ? OptionalLong.of(value) : OptionalLong.empty();
+  }
+
+  private static Optional<Duration> duration(boolean present, long ms) {
+    return present && ms >= 0 ? Optional.of(Duration.ofMillis(ms)) : Optional.empty();
+  }
+
+  private static Optional<Instant> instant(long epochMs) {
+    return epochMs > 0 ? Optional.of(Instant.ofEpochMilli(epochMs)) : Optional.empty();
+  }
+
+  static ResyncStatus resync(io.quorate.proto.v1.ResyncReply reply) {
+    return new ResyncStatus(
+        reply.getState().isEmpty()
+            ? ResyncStatus.State.NONE
+            : ResyncStatus.State.valueOf(reply.getState().toUpperCase(Locale.ROOT)),
+        reply.getMessage(),
+        reply.getBytesReceived(),
+        reply.getBytesTotal());
+  }
+
+  static ScrubReport scrub(io.quorate.proto.v1.ScrubReport report) {
+    return new ScrubReport(
+        result(report.getResult()),
+        report.getIndex(),
+        report.getRecords(),
+        report.getKeys(),
+        report.getBytes(),
+        Duration.ofMillis(report.getTookMs()),
+        report.getDifferencesList().stream().map(StatusDecoder::difference).toList(),
+        report.getTruncated(),
+        report.getNodesList().stream()
+            .map(
+                node ->
+                    new ScrubReport.Node(node.getId(), result(node.getResult()), node.getReason()))
+            .toList());
+  }
+
+  private static ScrubReport.Result result(String name) {
+    return name.isEmpty()
+        ? ScrubReport.Result.NONE
+        : ScrubReport.Result.valueOf(name.toUpperCase(Locale.ROOT));
+  }
+
+  private static ScrubReport.Difference difference(io.quorate.proto.v1.Difference difference) {
+    return new ScrubReport.Difference(
+        difference.getKind(),
+        difference.getCollection(),
+        ProtoDecoder.bytes(difference.getKey()),
+        difference.getDivergentList(),
+        difference.getAbsentList(),
+        difference.getCorruptList(),
+        difference.getGroups());
+  }
+}

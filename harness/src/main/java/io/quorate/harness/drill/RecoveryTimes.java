@@ -1,0 +1,58 @@
+package io.quorate.harness.drill;
+
+import io.quorate.checker.history.History;
+import io.quorate.checker.history.Operation;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The time of the first acknowledged write after each fault. If the fault forces a leader change,
+ * this is the first write acknowledged by a node other than the old leader; otherwise it is the
+ * first write invoked after the fault.
+ *
+ * @param all the acknowledgment time for each fault, in nanoseconds on the history's clock; an
+ *     element is empty if no write followed the fault
+ */
+record RecoveryTimes(List<Optional<Long>> all) {
+  RecoveryTimes {
+    all = List.copyOf(all);
+  }
+
+  /** Finds the first acknowledged write after each fault in the history. */
+  static RecoveryTimes of(History history, List<InjectedFault> faults) {
+    var writes =
+        history.operations().stream()
+            .filter(operation -> operation.ok() && operation.mutates())
+            .sorted(Comparator.comparingLong(Operation::returnedAt))
+            .toList();
+    return new RecoveryTimes(faults.stream().map(fault -> after(fault, writes)).toList());
+  }
+
+  private static Optional<Long> after(InjectedFault fault, List<Operation> writes) {
+    return writes.stream()
+        .filter(write -> isAfterFault(write, fault))
+        .map(Operation::returnedAt)
+        .findFirst();
+  }
+
+  private static boolean isAfterFault(Operation write, InjectedFault fault) {
+    return fault.newLeader()
+        ? write.returnedAt() >= fault.atNanos() && !fault.node().equals(write.details().node())
+        : write.invokedAt() >= fault.atNanos();
+  }
+
+  /**
+   * Returns the longest delay from a fault to its first write, or empty if any fault was not
+   * followed by an acknowledged write.
+   */
+  Optional<Long> worstMs(List<InjectedFault> faults) {
+    var worst = 0L;
+    for (var i = 0; i < faults.size(); i++) {
+      var at = all.get(i);
+      if (at.isEmpty()) return Optional.empty();
+      worst = Math.max(worst, at.get() - faults.get(i).atNanos());
+    }
+    return Optional.of(MillisConversion.of(worst));
+  }
+}

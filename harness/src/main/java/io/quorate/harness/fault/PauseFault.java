@@ -1,0 +1,47 @@
+package io.quorate.harness.fault;
+
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.NodeProcess;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Pauses a node with SIGSTOP. Its connections stay open, but it does not respond. */
+public final class PauseFault implements Fault {
+  private final String node;
+  private final LocalCluster cluster;
+  private @Nullable RecoveryWatchdog watchdog;
+
+  public PauseFault(String node, LocalCluster cluster) {
+    this.node = node;
+    this.cluster = cluster;
+  }
+
+  @Override
+  public String node() {
+    return node;
+  }
+
+  private Optional<ProcessHandle> process() {
+    return NodeProcess.find(cluster.node(node));
+  }
+
+  @Override
+  public void prepare() throws IOException {
+    watchdog =
+        RecoveryWatchdog.start(
+            "kill -CONT " + cluster.process(cluster.node(node)).pid(), maxDuration());
+  }
+
+  @Override
+  public void inject() throws IOException, InterruptedException {
+    NodeProcess.signal("STOP", cluster.process(cluster.node(node)));
+  }
+
+  @Override
+  public void undo() throws IOException, InterruptedException {
+    var process = process();
+    if (process.isPresent()) NodeProcess.signal("CONT", process.get());
+    if (watchdog != null) watchdog.release();
+  }
+}

@@ -1,0 +1,30 @@
+package io.quorate.harness.load;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client of the store under test. Implementations must be thread-safe, should complete every
+ * future within a timeout, and may keep the arrays passed to them.
+ *
+ * <p>Futures may complete on any thread, and the next operation is sent from that thread. Running
+ * callbacks sequentially on a few threads distorts the measurement least.
+ */
+public interface LoadTarget {
+  CompletableFuture<?> put(byte[] key, byte[] value);
+
+  CompletableFuture<?> get(byte[] key);
+
+  /**
+   * Returns whether the response to a get contains a value. All keys are loaded before gets are
+   * measured, so a miss counts as an error.
+   */
+  default boolean isHit(@Nullable Object response) {
+    return true;
+  }
+
+  /** Classifies the cause of a failed operation. By default, the outcome is considered unknown. */
+  default OperationFailure failure(Throwable cause) {
+    return new OperationFailure(cause.getClass().getSimpleName(), true);
+  }
+}

@@ -1,0 +1,138 @@
+package io.quorate.harness.local;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.os.PortAllocator;
+import io.quorate.server.node.Node;
+import io.quorate.store.DurableFiles;
+import io.quorate.store.RocksLibrary;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The training workload that the build runs to record the AOT cache (JEP 483 and 515). It starts
+ * three nodes in one process and issues common requests. Code that it does not exercise still
+ * works, but starts as slowly as without a cache.
+ *
+ * <p>The workload must not use the command-line parser. The cache does not support the parser's
+ * class file version, and JDK 25.0.3 crashes when it archives a lambda that refers to such a type.
+ */
+public final class AotTrainingRun {
+  private static final int NODES = 3;
+  private static final int OPERATIONS = 300;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private AotTrainingRun() {}
+
+  @SuppressWarnings("CatchAndPrintStackTrace") // printed in the build output
+  public static void main(String[] args) throws Exception {
+    RocksLibrary.extractNextToJar(); // saves each node from unpacking the library
+    // The build passes the AOT cache's name only when it records the cache with the nodes' JVM
+    // options. No other cache is used, so no other cache needs checksums.
+    if (args.length > 0)
+      AotCache.writeChecksums(Path.of(System.getProperty("java.class.path")), args[0]);
+    var directory = Files.createTempDirectory("quorate-training");
+    var status = 1;
+    try {
+      run(directory);
+      status = 0;
+    } catch (Exception e) {
+      e.printStackTrace();
+    }
+    try {
+      DurableFiles.deleteTree(directory);
+    } catch (IOException nodesStillWriteThere) {
+      nodesStillWriteThere.printStackTrace();
+    }
+    System.exit(status); // also stops library threads and any nodes left by a failure
+  }
+
+  private static void run(Path directory) throws Exception {
+    var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
+    var cluster = ClusterFile.of(directory, NODES, 0, PortAllocator.blocks(NODES), settings);
+    run(cluster, OPERATIONS, true);
+    run(cluster, 1, false); // also train a restart, the more common case
+  }
+
+  private static void run(ClusterFile cluster, int operations, boolean promotes) throws Exception {
+    var nodes = new ArrayList<Node>();
+    for (var local : cluster.nodes()) {
+      NodeConfigFile.write(cluster, local);
+      nodes.add(
+          new Node(io.quorate.server.config.NodeConfig.load(local.config(), Map.of(), Map.of())));
+    }
+    var starts = nodes.stream().map(AotTrainingRun::start).toArray(CompletableFuture<?>[]::new);
+    CompletableFuture.allOf(starts).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    for (var local : cluster.nodes()) {
+      awaitWritable(local);
+    }
+    runWorkload(cluster.endpoints(), operations, promotes);
+    nodes.forEach(Node::close);
+  }
+
+  private static CompletableFuture<Void> start(Node node) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            node.start();
+          } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        },
+        task -> Thread.ofPlatform().daemon().start(task));
+  }
+
+  /** Waits until the node accepts writes, using the same request as {@code quorate up}. */
+  private static void awaitWritable(LocalNode node) throws InterruptedException {
+    var deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (!Boolean.TRUE.equals(writable(node))) {
+      if (System.nanoTime() > deadline) {
+        throw new IllegalStateException("no leader within " + TIMEOUT);
+      }
+      Thread.sleep(50);
+    }
+  }
+
+  private static @Nullable Object writable(LocalNode node) {
+    try {
+      return NodeHttpClient.get(node, "/writable").get("writable");
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  private static void runWorkload(List<String> endpoints, int operations, boolean promotes) {
+    try (var client =
+        QuorateClient.builder().endpoints(endpoints).timeout(Duration.ofSeconds(5)).build()) {
+      var kv = client.kv();
+      var calls = new ArrayList<CompletableFuture<?>>();
+      for (var i = 0; i < operations; i++) {
+        calls.add(kv.async().put("key/" + i, "value " + i));
+        calls.add(kv.async().get("key/" + i));
+        if (calls.size() >= 60) {
+          calls.forEach(CompletableFuture::join);
+          calls.clear();
+        }
+      }
+      calls.forEach(CompletableFuture::join);
+      if (promotes) { // records the classes that a promotion needs
+        var replication = client.replication().withTimeout(TIMEOUT);
+        replication.setAutoFailover(false);
+        replication.promote();
+        kv.put("key", "value");
+        replication.promote();
+        kv.put("key", "value");
+        replication.setAutoFailover(true);
+      }
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.quorate.document;
+
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.store.Hash128;
+
+/**
+ * Receives notifications of document and collection changes, so that they can be recorded in the
+ * change log.
+ */
+public interface DocumentChangeListener {
+  /**
+   * Reports that a document was written. The document includes its version, create index and modify
+   * index, but not its vector.
+   *
+   * @param oldVector the hash of the previous vector, or {@link Hash128#ZERO} if there was none
+   * @param newVector the hash of the new vector, or {@link Hash128#ZERO} if there is none
+   */
+  void put(String collection, Document document, Hash128 oldVector, Hash128 newVector);
+
+  /**
+   * Reports that a document was deleted. The argument describes its last version, without metadata
+   * and vector.
+   */
+  void deleted(String collection, Document document, Hash128 vector);
+
+  void created(Collection collection);
+
+  void dropped(Collection collection);
+}

@@ -1,0 +1,344 @@
+package io.quorate.engine;
+
+import io.quorate.change.ChangeLimits;
+import io.quorate.change.ChangeLog;
+import io.quorate.change.DeleteTargets;
+import io.quorate.cluster.ClusterTable;
+import io.quorate.cluster.ReplicatedSettings;
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.KeyValue;
+import io.quorate.command.KvOperation;
+import io.quorate.command.LeaseOperation;
+import io.quorate.command.Limits;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.Result;
+import io.quorate.command.ResultCodec;
+import io.quorate.command.SessionOperation;
+import io.quorate.digest.Digest;
+import io.quorate.document.DocumentChangeListener;
+import io.quorate.document.DocumentTable;
+import io.quorate.kv.KvChangeListener;
+import io.quorate.kv.KvHeaderCache;
+import io.quorate.kv.KvTable;
+import io.quorate.lease.LeaseChangeListener;
+import io.quorate.lease.LeaseTable;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.session.SessionCapacity;
+import io.quorate.session.SessionLimits;
+import io.quorate.session.SessionTable;
+import io.quorate.store.Batch;
+import io.quorate.store.Hash128;
+import io.quorate.store.StateReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Dispatches each command to its feature (keys, leases, sessions or documents) and propagates
+ * effects between features. For example, an expiring lease deletes its keys, a put attaches its key
+ * to a lease, and every change is recorded in the change log.
+ *
+ * <p>This class owns the in-memory state that features keep between entries, so it must be
+ * recreated if a batch could not be written. Only used by the apply thread, except for {@link
+ * #sessionCapacity}.
+ */
+final class CommandApplier {
+  private final ChangeLog changes;
+  private final SessionTable sessions;
+  private final Digest digest;
+  private final KvHeaderCache headers = new KvHeaderCache();
+  private ReplicatedSettings settings;
+  private @Nullable ReplicaSet replicas;
+
+  CommandApplier(StateReader state) {
+    changes = ChangeLog.open(state);
+    sessions = new SessionTable(changes::session);
+    digest = Digest.load(state);
+    settings = ClusterTable.settings(state);
+    replicas = ClusterTable.replicas(state);
+  }
+
+  /**
+   * Evaluates a log entry. Afterward, the batch contains all of the entry's writes except the
+   * applied position.
+   */
+  synchronized List<AppliedCommand> apply(Entry entry, Batch batch) {
+    return new EntryContext(batch).apply(entry);
+  }
+
+  synchronized SessionCapacity sessionCapacity(long sessionId, long timeMs) {
+    return sessions.capacity(sessionId, timeMs, sessionLimits());
+  }
+
+  private SessionLimits sessionLimits() {
+    return new SessionLimits(
+        settings.sessionTtlMs(), settings.sessionMaxResults(), settings.sessionMaxBytes());
+  }
+
+  ChangeLog changes() {
+    return changes;
+  }
+
+  ReplicatedSettings settings() {
+    return settings;
+  }
+
+  @Nullable ReplicaSet replicas() {
+    return replicas;
+  }
+
+  Hash128 digestRoot() {
+    return digest.root();
+  }
+
+  /** The context for applying one log entry. */
+  private final class EntryContext
+      implements KvChangeListener, LeaseChangeListener, DocumentChangeListener {
+    private final Batch batch;
+    private final KvTable kv;
+    private final LeaseTable leases;
+    private final DocumentTable documents;
+    private boolean digestMarked;
+    private int entryVersion;
+
+    EntryContext(Batch batch) {
+      this.batch = batch;
+      this.kv = new KvTable(batch, headers, this);
+      this.leases = new LeaseTable(batch, this);
+      this.documents = new DocumentTable(batch, this);
+    }
+
+    List<AppliedCommand> apply(Entry entry) {
+      if (entry.version() >= Entry.BOUNDED_WORK) {
+        batch.budget().enforce();
+      }
+      changes.beginEntry(batch, changeLimits());
+      sessions.beginEntry(entry.version());
+      entryVersion = entry.version();
+      for (ProposedCommand proposed : entry.commands()) {
+        if (proposed.command() instanceof KvOperation.Put put) {
+          headers.prefetch(put.key());
+        }
+      }
+      var results = new ArrayList<AppliedCommand>(entry.commands().size());
+      for (int ordinal = 0; ordinal < entry.commands().size(); ordinal++) {
+        ProposedCommand proposed = entry.commands().get(ordinal);
+        boolean deferred =
+            ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed.command());
+        AppliedCommand applied =
+            deferred
+                ? new AppliedCommand(Result.Rejected.DEFERRED, batch.index(), false)
+                : apply(proposed, ordinal);
+        batch.budget().result(TransactionApplier.valueBytes(applied.result()));
+        results.add(applied);
+      }
+      changes.endEntry(batch, changeLimits());
+      sessions.endEntry(batch);
+      digest.update(batch);
+      if (digestMarked) {
+        digest.mark(batch);
+      }
+      headers.update(batch);
+      return results;
+    }
+
+    /**
+     * Returns whether a command may be deferred to a later entry. Cluster commands are cheap, and a
+     * put that may already have been acknowledged must take effect, so neither is deferred.
+     */
+    private static boolean isDeferrable(Entry entry, Command command) {
+      return switch (command) {
+        case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
+        case Command.DigestMark _ -> false;
+        default -> command.isDataCommand();
+      };
+    }
+
+    private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
+      if (proposed.sessionId() == 0) {
+        Result result = executeWithinBudget(proposed, ordinal);
+        recordDeleteTargets(proposed, result);
+        changes.endOperation(batch, ordinal, 0, 0, null);
+        return new AppliedCommand(result, batch.index(), false);
+      }
+      Optional<AppliedCommand> earlyResult = sessions.precheck(proposed, batch, sessionLimits());
+      if (earlyResult.isPresent()) {
+        return earlyResult.get();
+      }
+      Result result = executeWithinBudget(proposed, ordinal);
+      if (result.equals(Result.Rejected.DEFERRED)) {
+        sessions.defer(proposed, batch);
+        return new AppliedCommand(result, batch.index(), false);
+      }
+      OperationResult recorded = ResultCodec.encode(result);
+      sessions.record(proposed, recorded, batch);
+      recordDeleteTargets(proposed, result);
+      changes.endOperation(batch, ordinal, proposed.sessionId(), proposed.sequence(), recorded);
+      return new AppliedCommand(result, batch.index(), false);
+    }
+
+    /**
+     * Executes an operation under the work budget. Only the first operation of an entry is rejected
+     * for exceeding the budget; later ones are deferred. Earlier operations can add to the cost of
+     * a later one, for example by deleting keys that its scan must skip.
+     */
+    private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
+      batch.budget().beginOperation();
+      Result result = execute(proposed, ordinal);
+      return ordinal > 0
+              && result instanceof Result.Rejected rejected
+              && rejected.reason() == Result.Reason.TOO_LARGE
+          ? Result.Rejected.DEFERRED
+          : result;
+    }
+
+    /** Undoes the writes of an operation that is rejected partway through. */
+    private Result atomically(Supplier<Result> operation) {
+      batch.setSavepoint();
+      Result result = operation.get();
+      if (result instanceof Result.Rejected) {
+        batch.rollBack();
+      } else {
+        batch.releaseSavepoint();
+      }
+      return result;
+    }
+
+    // The switch has no default branch, so that adding a command type without handling it here is
+    // a compile error.
+    private Result execute(ProposedCommand proposed, int ordinal) {
+      return switch (proposed.command()) {
+        case KvOperation.Put put -> kv.put(put);
+        case KvOperation.Delete delete -> kv.delete(delete);
+        case KvOperation.DeleteRange range -> kv.deleteRange(range);
+        case KvOperation.Transaction transaction ->
+            atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
+        case LeaseOperation.Grant grant -> leases.grant(grant, derivedId(ordinal));
+        case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive);
+        case LeaseOperation.Revoke revoke -> leases.revoke(revoke);
+        case SessionOperation.Open open ->
+            sessions.open(open, sessionId(open, ordinal), batch, sessionLimits());
+        case SessionOperation.Close close -> sessions.close(close, batch);
+        case SessionOperation.Resolve resolve ->
+            sessions.resolve(resolve, proposed, batch, sessionLimits());
+        case DocumentOperation.CreateCollection create ->
+            documents.create(create, derivedId(ordinal), entryVersion);
+        case DocumentOperation.DropCollection drop -> documents.drop(drop);
+        case DocumentOperation.Put put -> atomically(() -> documents.put(put));
+        case DocumentOperation.Delete delete ->
+            atomically(
+                () -> documents.delete(delete, delete.partial() && delete.precondition().isNone()));
+        case Command.DeleteDropped command -> documents.deleteDropped(command);
+        case Command.ExpireLeases expire -> leases.expire(expire);
+        case Command.ExpireSessions expire -> sessions.expire(expire, batch);
+        case Command.RegisterNode node -> done(() -> ClusterTable.register(node, batch));
+        case Command.ForgetNode node -> done(() -> ClusterTable.forget(node, batch));
+        case Command.RecordElection election ->
+            done(() -> ClusterTable.recordElection(election, ordinal, batch));
+        case Command.DigestMark() -> done(() -> digestMarked = true);
+        case Command.Configure change ->
+            done(() -> settings = ClusterTable.configure(change, settings, batch));
+        case Command.SetReplicas(ReplicaSet next) ->
+            done(() -> replicas = ClusterTable.setReplicas(next, batch));
+        case Command.Noop() -> new Result.Done();
+      };
+    }
+
+    private void recordDeleteTargets(ProposedCommand proposed, Result result) {
+      if (entryVersion >= Entry.DELETE_TARGETS) {
+        changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
+      }
+    }
+
+    private static Result done(Runnable effect) {
+      effect.run();
+      return new Result.Done();
+    }
+
+    private long sessionId(SessionOperation.Open open, int ordinal) {
+      return entryVersion >= Entry.EXPLICIT_SESSION_IDS && open.sessionId() != 0
+          ? open.sessionId()
+          : derivedId(ordinal);
+    }
+
+    /**
+     * Derives a lease or session ID from the log index and the command's position in its entry. The
+     * ID is unique within this log.
+     */
+    private long derivedId(int ordinal) {
+      return batch.index() * Limits.ENTRY_COMMANDS + ordinal;
+    }
+
+    private ChangeLimits changeLimits() {
+      return new ChangeLimits(
+          settings.changeLogOperations(), settings.changeLogBytes(), settings.changeLogAgeMs());
+    }
+
+    @Override
+    public boolean leaseAlive(long leaseId) {
+      return leases.isAlive(leaseId);
+    }
+
+    @Override
+    public void put(KeyValue record, long previousLeaseId) {
+      if (record.leaseId() != previousLeaseId) {
+        detach(record.key(), previousLeaseId);
+        if (record.leaseId() != 0) {
+          leases.attach(record.leaseId(), record.key());
+        }
+      }
+      changes.put(record, batch);
+    }
+
+    @Override
+    public void deleted(KeyValue record) {
+      detach(record.key(), record.leaseId());
+      changes.delete(record, batch);
+    }
+
+    private void detach(Bytes key, long leaseId) {
+      if (leaseId != 0) {
+        leases.detach(leaseId, key);
+      }
+    }
+
+    @Override
+    public void deleteKey(Bytes key) {
+      kv.delete(key);
+    }
+
+    @Override
+    public void changed(long leaseId, long ttlMs, String kind) {
+      changes.lease(leaseId, ttlMs, kind, batch);
+    }
+
+    @Override
+    public void put(String collection, Document document, Hash128 oldVector, Hash128 newVector) {
+      changes.document(collection, document, false, oldVector, newVector, batch);
+    }
+
+    @Override
+    public void deleted(String collection, Document document, Hash128 vector) {
+      changes.document(collection, document, true, vector, Hash128.ZERO, batch);
+    }
+
+    @Override
+    public void created(Collection collection) {
+      changes.collection(collection, false, batch);
+    }
+
+    @Override
+    public void dropped(Collection collection) {
+      changes.collection(collection, true, batch);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.quorate.engine;
+
+import io.quorate.change.ChangeRecord;
+import io.quorate.document.IndexWithChanges;
+import io.quorate.document.SearchIndex;
+import io.quorate.document.SearchIndex.DocumentUpdate;
+import io.quorate.document.SearchIndexSet;
+import io.quorate.store.Hash128;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes lagging search indexes usable with a view, by reading the changes that they are missing
+ * from the change log.
+ */
+record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIndexSet {
+  /** The maximum number of change log records, of any kind, that one search reads. */
+  private static final int MAX_UNREAD_CHANGES = 50_000;
+
+  /** The maximum number of document updates that an index may be missing and still be used. */
+  private static final int MAX_PENDING_UPDATES = 10_000;
+
+  @Override
+  public @Nullable IndexWithChanges<SearchIndex.VectorSnapshot> vectorIndex(
+      String collection, long number) {
+    return catchUpOrClose(collection, index.vectorIndex(number, view.operations()));
+  }
+
+  @Override
+  public @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(
+      String collection, long number) {
+    return catchUpOrClose(collection, index.textIndex(number, view.operations()));
+  }
+
+  @Override
+  public SearchIndex.TextSnapshot emptyTextIndex() {
+    return index.emptyTextIndex();
+  }
+
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUpOrClose(
+      String collection, @Nullable P snapshot) {
+    IndexWithChanges<P> result = null;
+    try {
+      result = snapshot == null ? null : catchUp(snapshot, collection);
+      return result;
+    } finally {
+      if (result == null && snapshot != null) {
+        snapshot.close();
+      }
+    }
+  }
+
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUp(
+      P snapshot, String collection) {
+    var updates = new ArrayList<>(snapshot.pendingUpdates());
+    updates.removeIf(update -> update.change() > view.operations());
+    long read = snapshot.changes();
+    if (view.operations() - read > MAX_UNREAD_CHANGES) {
+      return null;
+    }
+    while (read < view.operations()) {
+      List<ChangeRecord> changes = view.changeSummaries(read + 1, MAX_PENDING_UPDATES);
+      if (changes.isEmpty() || changes.getFirst().counter() != read + 1) {
+        return null; // some changes were trimmed
+      }
+      updates.addAll(DocumentChanges.of(collection, changes));
+      read = changes.getLast().counter();
+      if (updates.size() > MAX_PENDING_UPDATES) {
+        return null;
+      }
+    }
+    if (updates.size() > MAX_PENDING_UPDATES) {
+      return null;
+    }
+    var ids = new TreeSet<String>();
+    var removedVectors = new TreeSet<>(Hash128.ORDER);
+    for (DocumentUpdate update : updates) {
+      ids.add(update.id());
+      if (!update.oldVector().equals(Hash128.ZERO)) {
+        removedVectors.add(update.oldVector());
+      }
+    }
+    return new IndexWithChanges<>(snapshot, ids, removedVectors);
+  }
+}

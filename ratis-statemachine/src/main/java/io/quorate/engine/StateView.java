@@ -1,0 +1,315 @@
+package io.quorate.engine;
+
+import io.quorate.change.ChangeHeaders;
+import io.quorate.change.ChangeQuery;
+import io.quorate.change.ChangeRecord;
+import io.quorate.cluster.ClusterTable;
+import io.quorate.cluster.ReplicatedSettings;
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.KeyValue;
+import io.quorate.command.TermIndex;
+import io.quorate.digest.DigestVerification;
+import io.quorate.digest.RangeDigest;
+import io.quorate.document.DocumentQuery;
+import io.quorate.document.DocumentSearch;
+import io.quorate.document.SearchIndex;
+import io.quorate.kv.KvCache;
+import io.quorate.kv.KvQuery;
+import io.quorate.kv.ScanSlice;
+import io.quorate.lease.LeaseInfo;
+import io.quorate.lease.LeaseQuery;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.ChangeList;
+import io.quorate.proto.v1.CollectionList;
+import io.quorate.proto.v1.DocumentList;
+import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.ListChanges;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchResult;
+import io.quorate.session.SessionInfo;
+import io.quorate.session.SessionQuery;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.Snapshot;
+import io.quorate.store.StateReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+
+/**
+ * A read-only snapshot of the state at one log position, unaffected by later entries. Not
+ * thread-safe, except that any thread may close it. After the view or the engine is closed, reads
+ * throw {@link io.quorate.store.StateReplacedException}, but methods that do not access the store
+ * keep working.
+ */
+public final class StateView implements AutoCloseable {
+  /** The approximate maximum size of the changes returned by one call. */
+  private static final long MAX_CHANGE_BYTES = 4 << 20;
+
+  private static final int HEADERS_PER_PAGE = 10_000;
+  private static final long MAX_HEADER_BYTES = 1 << 20;
+
+  private final Snapshot state;
+
+  /** The reader for this view's snapshot, which may enforce a per-request memory limit. */
+  private final StateReader reader;
+
+  private final StateSummary head;
+  private final KvCache cache;
+  private final long generation;
+
+  StateView(Snapshot state, StateSummary head, KvCache cache, long generation) {
+    this(state, state, head, cache, generation);
+  }
+
+  private StateView(
+      Snapshot state, StateReader reader, StateSummary head, KvCache cache, long generation) {
+    this.state = state;
+    this.reader = reader;
+    this.head = head;
+    this.cache = cache;
+    this.generation = generation;
+  }
+
+  /**
+   * Returns a view of the same snapshot that enforces one request's memory limit. Its scans and
+   * document reads call {@code reserve} before they use heap. The returned view need not be closed.
+   *
+   * @param reserve a callback that accepts a number of bytes, or throws to abort the read
+   */
+  public StateView metered(LongConsumer reserve) {
+    return new StateView(state, new MeteredReader(state, reserve), head, cache, generation);
+  }
+
+  /** Returns the log position of this view. */
+  public TermIndex applied() {
+    return head.applied();
+  }
+
+  /** Returns the epoch, which increases with every promotion and restore. */
+  public long epoch() {
+    return head.history().epoch();
+  }
+
+  /**
+   * Returns a number that identifies this node's current copy of the database. It changes whenever
+   * a checkpoint replaces the database.
+   */
+  public long generation() {
+    return generation;
+  }
+
+  /**
+   * Returns the total number of changes ever recorded in the change log, including trimmed ones.
+   */
+  public long operations() {
+    return head.nextChange() - 1;
+  }
+
+  public ReplicatedSettings settings() {
+    return head.settings();
+  }
+
+  public DigestRoot digest() {
+    return new DigestRoot(head.applied(), head.digestRoot().toString());
+  }
+
+  public Optional<KeyValue> get(Bytes key) {
+    return KvQuery.get(state, head.applied().index(), cache, key);
+  }
+
+  /**
+   * Reads several keys, more cheaply than separate calls to {@link #get}. All values are in memory
+   * at the same time, so the caller must limit the number of keys.
+   *
+   * @return the records, in the order of the keys
+   */
+  public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
+    return KvQuery.getAll(state, head.applied().index(), cache, keys);
+  }
+
+  /**
+   * Returns the first records in the key range [start, end). An empty end means no upper bound.
+   *
+   * @param limit the maximum number of records; 0 means no limit
+   * @param byteBudget the size limit for keys and values; the record that reaches it is included,
+   *     so a scan always makes progress
+   * @param keysOnly whether to return the records with empty values
+   */
+  public ScanSlice scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
+    return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
+  }
+
+  public Optional<LeaseInfo> lease(long leaseId) {
+    return LeaseQuery.get(state, leaseId, head.timeMs());
+  }
+
+  /** Returns a page of leases in unsigned ID order, starting at the given ID. */
+  public List<LeaseInfo> leases(long from, int limit) {
+    return LeaseQuery.list(state, from, limit, head.timeMs());
+  }
+
+  public CollectionList collections(ListCollections request, SearchIndex indexes) {
+    return DocumentQuery.collections(reader, request, indexes);
+  }
+
+  public DocumentList documents(GetDocuments request) {
+    return DocumentQuery.get(reader, request);
+  }
+
+  public DocumentList documents(QueryDocuments request, Runnable pause) {
+    return DocumentQuery.query(reader, request, pause);
+  }
+
+  public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
+    return DocumentSearch.search(reader, request, new SearchIndexCatchUp(this, index), pause);
+  }
+
+  /** Runs a function with direct read access to the snapshot. Used for building search indexes. */
+  public <T> T read(Function<StateReader, T> function) {
+    return function.apply(state);
+  }
+
+  /** Returns a session, or empty if it is unknown, closed or expired. */
+  public Optional<SessionInfo> session(long sessionId) {
+    return SessionQuery.get(state, sessionId, head.timeMs());
+  }
+
+  /**
+   * Returns the result that a retry of the operation would receive, or empty if no result is
+   * recorded.
+   */
+  public Optional<AppliedCommand> recordedResult(long sessionId, long sequence) {
+    return SessionQuery.recorded(state, sessionId, sequence);
+  }
+
+  /**
+   * Returns false if the entry written at the index in the given epoch and term is known to have
+   * been lost from this log. Call this after {@link #applied} has reached the index. For a later
+   * index, or one before the oldest recorded term, the result is true unless the term is known to
+   * have ended.
+   */
+  public boolean onHistory(long epoch, long term, long index) {
+    return head.history().mayContain(epoch, term, index, head.applied().index());
+  }
+
+  /**
+   * Returns consecutive changes starting at the given counter, up to the limit and about 4 MiB. If
+   * the first change has a higher counter than requested, the earlier ones have been trimmed,
+   * possibly after this view was opened.
+   */
+  public List<ChangeRecord> changes(long from, int limit) {
+    return ChangeQuery.from(reader, from, limit, MAX_CHANGE_BYTES);
+  }
+
+  /**
+   * Like {@link #changes}, but returns only what search indexes need: the collection, ID and vector
+   * hashes of changed documents. Other changes are empty.
+   */
+  public List<ChangeRecord> changeSummaries(long from, int limit) {
+    return ChangeQuery.summaries(reader, from, limit);
+  }
+
+  /** Returns the counter of the first retained change after a position, by binary search. */
+  public long firstChangeAfter(TermIndex position) {
+    long low = firstChange();
+    long high = operations() + 1;
+    while (low < high) {
+      long middle = (low + high) / 2;
+      Change change = changes(middle, 1).getFirst().change();
+      if (new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  /** Returns one page of change headers, and reports whether any may have been trimmed. */
+  public ChangeList changes(ListChanges request) {
+    var after = new TermIndex(request.getAfterTerm(), request.getAfterIndex());
+    long from = request.getFrom() == 0 ? firstChangeAfter(after) : request.getFrom();
+    List<ChangeRecord> page = changes(from, HEADERS_PER_PAGE);
+    long next = page.isEmpty() ? operations() + 1 : page.getLast().counter() + 1;
+    boolean isComplete =
+        request.getFrom() != 0
+            || from == 1
+            || from > firstChange()
+            || (from == request.getFirstChange()
+                && onHistory(TermHistory.epochOf(after.term()), after.term(), after.index()));
+    var list =
+        ChangeList.newBuilder()
+            .setTruncated(!isComplete || next - page.size() != from)
+            .setCommonIndex(head.history().lastIndexUpTo(after.term(), after.index()));
+    long bytes = 0;
+    for (ChangeRecord record : page) {
+      if (bytes >= MAX_HEADER_BYTES) {
+        next = record.counter();
+        break;
+      }
+      ChangeHeader header = ChangeHeaders.of(record.change());
+      bytes += header.getSerializedSize();
+      list.addChanges(header);
+    }
+    return list.setNext(next).setMore(next <= operations()).build();
+  }
+
+  /**
+   * Returns the counter of the oldest retained change, or {@link #operations} plus one if no
+   * changes are retained.
+   */
+  public long firstChange() {
+    return head.firstChange();
+  }
+
+  /** Returns a log index at or after the last change to the registered nodes, as of this view. */
+  public long nodesIndex() {
+    return head.nodesIndex();
+  }
+
+  /** Returns all registered nodes, ordered by ID. */
+  public List<Command.RegisterNode> nodes() {
+    return ClusterTable.nodes(state);
+  }
+
+  /** Returns whether the node with the given ID is a former member that was removed or replaced. */
+  public boolean isRemoved(String nodeId) {
+    return ClusterTable.isRemoved(nodeId, state);
+  }
+
+  /** Returns the most recent elections, newest first. The last 1,000 are retained. */
+  public List<Command.RecordElection> elections(int limit) {
+    return ClusterTable.elections(state, limit);
+  }
+
+  /** Computes the digest of a key range, as described in {@link RangeDigest#of}. */
+  public RangeDigest digest(
+      ColumnFamily columnFamily, Bytes start, Bytes end, long maxBytes, boolean list) {
+    return RangeDigest.of(state, columnFamily, start, end, maxBytes, list);
+  }
+
+  /** Returns the user-facing identity of a stored record. */
+  public RecordName name(ColumnFamily columnFamily, Bytes key) {
+    return RecordName.of(state, columnFamily, key);
+  }
+
+  /**
+   * Recomputes the digest from all records and compares it with the stored digest. This is slow,
+   * because it reads the entire state.
+   */
+  public DigestVerification scrub() {
+    return DigestVerification.of(state);
+  }
+
+  @Override
+  public void close() {
+    state.close();
+  }
+}

@@ -1,0 +1,20 @@
+package io.quorate.kv;
+
+import io.quorate.command.KeyValue;
+
+/** Callbacks through which key-value writes update leases and the change log. */
+public interface KvChangeListener {
+  /** Returns whether the lease is alive, so that keys can be attached to it. */
+  boolean leaseAlive(long leaseId);
+
+  /**
+   * Called after a key is written.
+   *
+   * @param previousLeaseId the lease that the key was attached to before the write, or 0 if there
+   *     was none
+   */
+  void put(KeyValue record, long previousLeaseId);
+
+  /** Called after a key is deleted, with the deleted record but without its value. */
+  void deleted(KeyValue record);
+}

@@ -1,0 +1,59 @@
+package io.quorate.server.cluster;
+
+import io.quorate.command.Entry;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+
+/**
+ * Tracks the newest log entry format version that this node may write as the leader. Thread-safe.
+ *
+ * <p>A member stops if it receives an entry in a format that it does not support. The leader
+ * therefore writes version 1 until it has queried all members since its election, or until it has
+ * applied entries of a newer version, which implies that all members support that version.
+ */
+public final class LogEntryVersions {
+  private final IntSupplier applied;
+  private volatile int commonVersion = 1;
+  private volatile CompletableFuture<Void> negotiation = new CompletableFuture<>();
+
+  /**
+   * Creates a tracker that starts at version 1.
+   *
+   * @param applied supplies the highest version among the entries that this node has applied, or 1
+   *     if it has applied none
+   */
+  public LogEntryVersions(IntSupplier applied) {
+    this.applied = applied;
+  }
+
+  public int usable() {
+    return Math.max(commonVersion, applied.getAsInt());
+  }
+
+  /**
+   * Returns a future that completes when {@link #usable} is the newest version that all members
+   * support. The future is already complete if the log contains entries of the current version.
+   * Otherwise it completes when all members have responded, or after one second if a member is
+   * unresponsive.
+   */
+  public CompletableFuture<Void> negotiated() {
+    return usable() >= Entry.VERSION
+        ? CompletableFuture.completedFuture(null)
+        : negotiation.completeOnTimeout(null, 1, TimeUnit.SECONDS);
+  }
+
+  /** Records the highest entry version that all members support. */
+  public void setCommonVersion(int version) {
+    commonVersion = Math.max(commonVersion, version);
+    negotiation.complete(null);
+  }
+
+  /** Discards the negotiated version. Called when this node is no longer the leader. */
+  public void reset() {
+    commonVersion = 1;
+    if (negotiation.isDone()) {
+      negotiation = new CompletableFuture<>();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.quorate.server.cluster.election;
+
+import io.quorate.server.cluster.stall.Stall;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.LeaderHistory.WonElection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Provides this node's local observations of past leaders, including its own terms as the leader.
+ */
+public interface ElectionObservations {
+  /** Returns the timings of the last election that this node won. */
+  WonElection lastWonElection();
+
+  /** Returns the most recent known leader before the given term. */
+  LeaderTerm leaderBefore(long term);
+
+  /**
+   * Returns the known leaders of the terms strictly between {@code after} and {@code before},
+   * oldest first.
+   */
+  List<LeaderTerm> leadersBetween(long after, long before);
+
+  /** Adds a past leader that another node has reported. */
+  void addReportedLeader(LeaderTerm led);
+
+  /**
+   * Returns this node's diagnosis of why it lost leadership in the given term, or empty if it
+   * detected no stall.
+   */
+  Optional<Stall> stallInTerm(long term);
+
+  /**
+   * Returns the number of entries from this node's last term as the leader whose outcome it
+   * reported to clients as unknown.
+   */
+  long unknownEntries();
+}

@@ -1,0 +1,64 @@
+package io.quorate.server.cluster.election;
+
+import io.quorate.server.cluster.stall.Stall;
+import io.quorate.server.cluster.stall.StallDiagnosis;
+import io.quorate.server.raft.LeaderHistory;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.LeaderHistory.WonElection;
+import io.quorate.server.raft.ratis.RatisGroup;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Supplies this node's observations for the election history: the leader changes that its Raft
+ * member saw, and its own process pauses, disk stalls and losses of connectivity.
+ *
+ * @param before the maximum time between the end of a stall and the loss of leadership for the
+ *     stall to count as the cause
+ */
+public record LocalElectionObservations(
+    RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
+    implements ElectionObservations {
+  private LeaderHistory history() {
+    return replicator.elections().history();
+  }
+
+  @Override
+  public WonElection lastWonElection() {
+    return history().last();
+  }
+
+  @Override
+  public LeaderTerm leaderBefore(long term) {
+    return history().before(term);
+  }
+
+  @Override
+  public List<LeaderTerm> leadersBetween(long after, long before) {
+    return history().between(after, before);
+  }
+
+  @Override
+  public void addReportedLeader(LeaderTerm led) {
+    history().onLeaderReported(led);
+  }
+
+  /**
+   * Returns the stall, if any, that explains why this node lost leadership in the given term. If
+   * the node was re-elected directly afterward, the re-election is the only known end time of that
+   * term.
+   */
+  @Override
+  public Optional<Stall> stallInTerm(long term) {
+    return diagnosis.between(
+        history().stallWindowStartNanos(term, before),
+        System.nanoTime(),
+        replicator.elections().quorumLostSinceNanos(term));
+  }
+
+  @Override
+  public long unknownEntries() {
+    return replicator.unknownOutcomeCount();
+  }
+}

@@ -1,0 +1,32 @@
+package io.quorate.server.cluster.failover;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Rate-limits fast failover (starting an election before the election timeout), to bound the effect
+ * of false alarms. It allows one election per leader and term, and at most one per {@link
+ * #MIN_INTERVAL} to replace the same leader process. Not thread-safe.
+ */
+final class FailoverRateLimiter {
+  static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
+
+  private record Start(long term, long incarnation, long nanos) {}
+
+  private final Map<String, Start> lastStartByLeader = new HashMap<>();
+
+  /** Returns whether an election may start now, and if so records it as started. */
+  boolean tryAcquire(String leader, long term, long incarnation, long nowNanos) {
+    Start last = lastStartByLeader.get(leader);
+    boolean allowed =
+        last == null
+            || (term > last.term
+                && (incarnation != last.incarnation
+                    || nowNanos - last.nanos > MIN_INTERVAL.toNanos()));
+    if (allowed) {
+      lastStartByLeader.put(leader, new Start(term, incarnation, nowNanos));
+    }
+    return allowed;
+  }
+}

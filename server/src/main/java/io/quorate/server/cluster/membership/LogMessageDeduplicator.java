@@ -1,0 +1,47 @@
+package io.quorate.server.cluster.membership;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * Suppresses repeated log messages by remembering the last message for each of the {@link
+ * #MAX_SUBJECTS} most recent subjects. Messages that differ only in their numbers count as repeats.
+ * Thread-safe.
+ */
+public final class LogMessageDeduplicator {
+  static final int MAX_SUBJECTS = 100;
+
+  /** Matches runs of digits, including those within IDs. */
+  private static final Pattern DIGITS = Pattern.compile("\\d+");
+
+  private final Map<String, String> lastMessages = // guarded by this
+      new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
+          return size() > MAX_SUBJECTS;
+        }
+      };
+
+  /**
+   * Records the message and returns whether it differs from the previous message about this
+   * subject. The first message always differs.
+   */
+  public synchronized boolean shouldLog(String subject, String text) {
+    String normalized = DIGITS.matcher(text).replaceAll("#");
+    String before = lastMessages.remove(subject);
+    lastMessages.put(subject, normalized);
+    return !normalized.equals(before);
+  }
+
+  /** Forgets the subject's last message, so that the next one is logged. */
+  synchronized void forget(String subject) {
+    lastMessages.remove(subject);
+  }
+
+  public synchronized void clear() {
+    lastMessages.clear();
+  }
+}

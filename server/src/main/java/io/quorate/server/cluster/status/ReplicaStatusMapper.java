@@ -1,0 +1,22 @@
+package io.quorate.server.cluster.status;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.ReplicaStatus;
+
+/** Copies the leader's measurements of a replica into that replica's node status. */
+public final class ReplicaStatusMapper {
+  private ReplicaStatusMapper() {}
+
+  /**
+   * Merges the replica's fields into the node status. Fields that the leader has not set keep their
+   * values.
+   */
+  public static void merge(ReplicaStatus replica, NodeStatus.Builder status) {
+    try {
+      status.mergeFrom(replica.toByteString()); // both messages use the same field numbers
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

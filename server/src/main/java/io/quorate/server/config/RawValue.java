@@ -1,8 +1,0 @@
-package io.quorate.server.config;
-
-/**
- * The unparsed value of a setting, with its source.
- *
- * @param name the setting name as the user wrote it, which may be one of the {@link GuideAliases}
- */
-record RawValue(String name, String text, SettingSource source) {}

@@ -1,0 +1,46 @@
+package io.quorate.server.node;
+
+import java.security.Security;
+
+/**
+ * Sets the node's defaults for Netty and JDK system properties. Values given on the JVM command
+ * line take precedence. gRPC and Ratis each bundle a shaded copy of Netty with its own property
+ * prefix.
+ */
+public final class SystemPropertyDefaults {
+  private static final String GRPC = "io.grpc.netty.shaded.io.netty.";
+  private static final String RATIS = "org.apache.ratis.thirdparty.io.netty.";
+
+  /**
+   * The Netty {@code maxOrder} for 1 MiB pool chunks, half of gRPC's default. Each event loop
+   * thread has its own pool, and a chunk is zeroed on allocation and never released, so smaller
+   * chunks save memory. gRPC's largest buffer still fits into one chunk.
+   */
+  private static final String MAX_ORDER_FOR_1_MIB_CHUNKS = "7";
+
+  private SystemPropertyDefaults() {}
+
+  /**
+   * Sets the defaults. Must be called before any Netty or JDK networking class is loaded, because
+   * those classes read the properties only once.
+   */
+  public static void set() {
+    // A node that restarts with the same host name but a new IP address must be found within
+    // seconds. By default the JDK caches DNS results for 30 s and failed lookups for 10 s, and
+    // gRPC does the same.
+    setDefault("networkaddress.cache.ttl", "1");
+    setDefault("sun.net.inetaddr.ttl", "1");
+    Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    setDefault(GRPC + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
+    setDefault(RATIS + "allocator.maxOrder", MAX_ORDER_FOR_1_MIB_CHUNKS);
+    // Netty's Flight Recorder events are unused and cost a tenth of the startup time. The copy of
+    // Netty in Ratis has no such events.
+    setDefault(GRPC + "jfr.enabled", "false");
+  }
+
+  private static void setDefault(String name, String value) {
+    if (System.getProperty(name) == null) {
+      System.setProperty(name, value);
+    }
+  }
+}

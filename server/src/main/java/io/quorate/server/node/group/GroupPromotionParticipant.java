@@ -1,0 +1,227 @@
+package io.quorate.server.node.group;
+
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.Entry;
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.raft.EffectiveMode;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.ratis.EpochLogMigration;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
+import io.quorate.server.replication.promotion.PromotionParticipant;
+import io.quorate.server.storage.datadir.DataDirectory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Performs the steps of a promotion on this node's group. While the group is closed, its log and
+ * state are read from the data directory instead.
+ */
+public final class GroupPromotionParticipant implements PromotionParticipant {
+  /** The reason reported for why a witness cannot become the primary. */
+  static final String WITNESS_INELIGIBLE_REASON = "it is a witness and has no data";
+
+  /** Opens and closes the group, and connects it to the node's ports. */
+  public interface Lifecycle {
+    /** Returns the open group, or empty if no group is open. Thread-safe. */
+    Optional<Group> current();
+
+    /** Implements {@link PromotionParticipant#enter}. */
+    void enter(GroupSpec group) throws IOException;
+
+    /** Implements {@link PromotionParticipant#leave}. */
+    void leave();
+  }
+
+  private final NodeConfig config;
+  private final DataDirectory directory;
+  private final GroupManager groups;
+  private final Lifecycle lifecycle;
+
+  public GroupPromotionParticipant(
+      NodeConfig config, DataDirectory directory, GroupManager groups, Lifecycle lifecycle) {
+    this.config = config;
+    this.directory = directory;
+    this.groups = groups;
+    this.lifecycle = lifecycle;
+  }
+
+  private Optional<GroupCore> openCore() {
+    return lifecycle.current().map(group -> group.core);
+  }
+
+  @Override
+  public Optional<GroupSpec> group() {
+    return lifecycle.current().map(Group::spec);
+  }
+
+  @Override
+  public Optional<GroupSpec> storedGroup() throws IOException {
+    GroupSpec entered = directory.enteredGroup().orElse(null);
+    return entered == null
+        ? Optional.empty()
+        : Optional.of(
+            EpochLogMigration.withMembers(
+                directory.groupDirectory(entered.groupId()).log(), entered));
+  }
+
+  @Override
+  public Optional<ParticipantState> participantState() throws IOException {
+    Optional<Group> open = lifecycle.current();
+    if (open.isPresent()) {
+      return Optional.of(withMode(stateOf(open.get())));
+    }
+    Optional<GroupSpec> entered = directory.enteredGroup();
+    return entered.isEmpty()
+        ? Optional.empty()
+        : Optional.of(withMode(EpochMigration.participantState(directory, entered.get())));
+  }
+
+  private static ParticipantState stateOf(Group group) throws IOException {
+    GroupCore core = group.core;
+    RatisGroup replicator = core.replicator;
+    core.memberCache.refresh();
+    // Read the applied position before the log end, so that it is never beyond that end. A replica
+    // may not have applied all committed entries yet.
+    TermIndex applied = core.state.applied();
+    TermIndex highWatermark = core.isLeader() ? applied : replicator.log().committed();
+    TermIndex end = replicator.log().end();
+    List<ReplicaSet> logged =
+        replicator.log().replicas(replicator.replicas(), applied.index(), highWatermark.index());
+    Membership membership = replicator.membership();
+    List<Set<String>> voters =
+        Stream.of(membership.previousVoters(), membership.voters())
+            .filter(voterSet -> !voterSet.isEmpty())
+            .toList();
+    return new ParticipantState(
+        group.spec(),
+        end,
+        highWatermark,
+        Quorums.inDoubt(replicator.origin(), end, highWatermark, logged, voters),
+        replicator.leadership().ready() && group.requests.leaderWriteRejection().isEmpty(),
+        Optional.of(WITNESS_INELIGIBLE_REASON)
+            .filter(_ -> core.witness)
+            .or(replicator::fenceReason)
+            .or(() -> Optional.ofNullable(core.state.haltReason()))
+            .or(() -> core.isDiskFull() ? Optional.of("its disk is full") : Optional.empty())
+            .orElse(""),
+        core.memberCache.witnesses(),
+        core.versions.usable());
+  }
+
+  /**
+   * Returns a copy of this node's promotion state with the replication mode added to its in-sync
+   * sets. When leaders are elected, the log does not record the mode, but the next epoch needs it.
+   */
+  private ParticipantState withMode(ParticipantState local) {
+    EffectiveMode mode = EffectiveMode.elected(config.replication(), local.group());
+    return new ParticipantState(
+        local.group(),
+        local.end(),
+        local.applied(),
+        local.inDoubt().stream()
+            .map(set -> set.elected() ? set.withMode(mode.name(), mode.syncQuorum()) : set)
+            .toList(),
+        local.acceptsWrites(),
+        local.unfitReason(),
+        local.witnesses(),
+        local.entryVersion());
+  }
+
+  @Override
+  public void entriesAfter(long index, Consumer<Entry> consumer) throws IOException {
+    Optional<GroupCore> open = openCore();
+    if (open.isPresent()) {
+      open.get().replicator.log().entriesAfter(index, (entry, _) -> consumer.accept(entry));
+    } else {
+      String group = directory.enteredGroup().orElseThrow().groupId();
+      OfflineLogEditor.forEachAfter(
+          directory.groupDirectory(group).log(), index, (_, entry) -> consumer.accept(entry));
+    }
+  }
+
+  @Override
+  public void yieldTo(String replica, Duration timeout) {
+    GroupCore core = openCore().orElse(null);
+    if (core == null || !core.isLeader()) {
+      return;
+    }
+    core.replicator.epochs().blockLocalAppends();
+    Deadline deadline = Deadline.after(timeout);
+    while (!deadline.isPast() && !isCaughtUp(core, replica)) {
+      try {
+        Thread.sleep(1);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  /** Returns whether the replica has stored, and this node has applied, the entire log. */
+  private static boolean isCaughtUp(GroupCore core, String replica) {
+    long end = core.replicator.log().end().index();
+    return (replica.equals(core.replicator.self()) || core.replicator.matchIndex(replica) >= end)
+        && core.state.applied().index() >= end;
+  }
+
+  @Override
+  public void seal() {
+    GroupCore core = openCore().orElse(null);
+    if (core != null
+        && !(core.replicator.commitPolicy().hasRecordedPrimary()
+            && core.replicator.epochs().seal())) {
+      leave(); // the group cannot be sealed while it is running
+    }
+  }
+
+  /**
+   * Returns whether a leader is known or this node can wait for one, as it can once it has applied
+   * an entry of the current epoch. Also returns true while the group is closed.
+   */
+  @Override
+  public boolean hasLeader() {
+    GroupCore core = openCore().orElse(null);
+    if (core == null) {
+      return true;
+    }
+    RatisGroup replicator = core.replicator;
+    // A voter with a damaged log cannot start an election, so instead of waiting for a leader it
+    // attempts a lossless promotion.
+    boolean blocked =
+        replicator.logDamage().isPresent()
+            && replicator.membership().voters().contains(replicator.self());
+    return !replicator.leadership().leader().isEmpty()
+        || (!blocked && TermHistory.epochOf(core.state.applied().term()) == replicator.epoch());
+  }
+
+  @Override
+  public boolean canContinueIn(GroupSpec next) {
+    return openCore().filter(core -> core.replicator.epochs().canContinueIn(next)).isPresent();
+  }
+
+  @Override
+  public void stopCopying() {
+    groups.stopCopying();
+  }
+
+  @Override
+  public void enter(GroupSpec group) throws IOException {
+    lifecycle.enter(group);
+  }
+
+  @Override
+  public void leave() {
+    lifecycle.leave();
+  }
+}

@@ -1,0 +1,112 @@
+package io.quorate.server.raft.ratis;
+
+import io.quorate.server.raft.ReplicationTracker;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.CaughtUpMarker;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/**
+ * Wraps Ratis' leader state for one log appender, and reports the follower's acknowledgments to the
+ * {@link ReplicationTracker}. Called on Ratis' gRPC and appender threads.
+ */
+final class FollowerProgressInterceptor implements LeaderState {
+  private final LeaderState delegate;
+  private final ReplicationTracker tracker;
+  private final ReplicationTracker.Member member;
+  private final RaftServer.Division division;
+  private final LongUnaryOperator highWatermark;
+
+  FollowerProgressInterceptor(
+      LeaderState delegate,
+      ReplicationTracker tracker,
+      ReplicationTracker.Member member,
+      RaftServer.Division division,
+      LongUnaryOperator highWatermark) {
+    this.highWatermark = highWatermark;
+    this.delegate = delegate;
+    this.tracker = tracker;
+    this.member = member;
+    this.division = division;
+  }
+
+  @Override
+  public void onFollowerSuccessAppendEntries(FollowerInfo follower) {
+    // Update the tracker first. The delegate may commit the entry, and the client's response lists
+    // the members that have stored it.
+    tracker.onReply(member, follower.getMatchIndex());
+    delegate.onFollowerSuccessAppendEntries(follower);
+  }
+
+  /**
+   * Updates the tracker on every reply, including heartbeat replies. After a checkpoint is
+   * installed, the match index advances without a call to {@link #onFollowerSuccessAppendEntries}.
+   */
+  @Override
+  public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
+    delegate.onAppendEntriesReply(appender, reply);
+    tracker.onReply(member, appender.getFollower().getMatchIndex());
+  }
+
+  @Override
+  public void restart(LogAppender appender) {
+    delegate.restart(appender);
+  }
+
+  @Override
+  public AppendEntriesRequestProto newAppendEntriesRequestProto(
+      FollowerInfo follower, List<LogEntryProto> entries, TermIndex previous, long callId) {
+    AppendEntriesRequestProto request =
+        delegate.newAppendEntriesRequestProto(follower, entries, previous, callId);
+    long commitIndex = highWatermark.applyAsLong(request.getLeaderCommit());
+    // The "initializing" flag keeps a node that is not yet a voter from starting its election
+    // timer.
+    boolean initializing =
+        request.getInitializing()
+            || division.getRaftConf().getPeer(follower.getId(), RaftPeerRole.FOLLOWER) == null;
+    return request.getInitializing() == initializing && request.getLeaderCommit() == commitIndex
+        ? request
+        : request.toBuilder().setInitializing(initializing).setLeaderCommit(commitIndex).build();
+  }
+
+  /**
+   * Marks an existing member as caught up, and then runs Ratis' health check. Called on every
+   * iteration of the appender loop, whether or not the follower responds.
+   */
+  @Override
+  public void checkHealth(FollowerInfo follower) {
+    endBootstrap(follower);
+    delegate.checkHealth(follower);
+  }
+
+  void endBootstrap(FollowerInfo follower) {
+    CaughtUpMarker.mark(division, delegate, follower);
+  }
+
+  @Override
+  public boolean onFollowerTerm(FollowerInfo follower, long followerTerm) {
+    return delegate.onFollowerTerm(follower, followerTerm);
+  }
+
+  /**
+   * Records the follower's commit index and nothing else. Ratis would also check its watch
+   * requests, which Quorate does not use, and wake all appenders.
+   */
+  @Override
+  public void onFollowerCommitIndex(FollowerInfo follower, long commitIndex) {
+    follower.updateCommitIndex(commitIndex);
+  }
+
+  @Override
+  public boolean isFollowerBootstrapping(FollowerInfo follower) {
+    return delegate.isFollowerBootstrapping(follower);
+  }
+}

@@ -1,0 +1,83 @@
+package io.quorate.server.request.read;
+
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.storage.state.StateAccess;
+import io.quorate.server.transport.peer.PeerConnectionException;
+import io.quorate.store.CorruptStateException;
+import io.quorate.store.StateReplacedException;
+import io.quorate.store.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Translates read failures into errors for the client. A read has no side effects, so the outcome
+ * is always {@code NOT_APPLIED}.
+ */
+final class ReadErrorMapper {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadErrorMapper.class);
+
+  private final StateAccess state;
+  private final Consumer<CorruptStateException> onCorruption;
+
+  ReadErrorMapper(StateAccess state, Consumer<CorruptStateException> onCorruption) {
+    this.state = state;
+    this.onCorruption = onCorruption;
+  }
+
+  <T> CompletableFuture<T> guard(Supplier<CompletableFuture<T>> read) {
+    CompletableFuture<T> future;
+    try {
+      future = read.get();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(toRequestException(e));
+    }
+    return future.isDone() && !future.isCompletedExceptionally()
+        ? future
+        : future.exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(toRequestException(failure)));
+  }
+
+  <T> T translate(Supplier<T> read) {
+    try {
+      return read.get();
+    } catch (RuntimeException e) {
+      throw toRequestException(e);
+    }
+  }
+
+  private RequestException toRequestException(Throwable failure) {
+    Throwable cause = ExceptionCauses.of(failure);
+    return switch (cause) {
+      case RequestException request -> request;
+      case TimeoutException _ ->
+          RequestException.timeout(
+              Outcome.NOT_APPLIED,
+              "the deadline passed before this node reached the requested consistency level; its"
+                  + " applied index is "
+                  + state.applied().index());
+      case PeerConnectionException link ->
+          RequestException.unavailable(String.valueOf(link.getMessage()));
+      case RejectedExecutionException _ -> RequestException.unavailable("the node is stopping");
+      case StateReplacedException _ ->
+          RequestException.unavailable("this node's state was replaced during the read; try again");
+      case CorruptStateException e -> {
+        onCorruption.accept(e);
+        yield RequestException.corrupt(String.valueOf(e.getMessage()));
+      }
+      case StorageException storage ->
+          RequestException.unavailable("this node cannot read its state: " + storage.getMessage());
+      default -> {
+        LOG.error("a read failed", cause);
+        yield RequestException.of(ErrorCode.INTERNAL, Outcome.NOT_APPLIED, String.valueOf(cause));
+      }
+    };
+  }
+}

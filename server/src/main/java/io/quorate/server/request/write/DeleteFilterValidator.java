@@ -1,0 +1,77 @@
+package io.quorate.server.request.write;
+
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Filter;
+import io.quorate.command.Filter.Operator;
+import io.quorate.command.KvOperation;
+import io.quorate.server.api.RequestException;
+
+/**
+ * Rejects deletes whose filter was built from empty input and therefore restricts nothing.
+ *
+ * <p>This is checked when a request arrives, not when it is applied, because existing logs may
+ * contain such deletes.
+ */
+final class DeleteFilterValidator {
+  private DeleteFilterValidator() {}
+
+  /**
+   * Throws {@link RequestException} if the command contains a delete whose filter has an empty list
+   * or object that can make it match every document.
+   */
+  static void check(Command command) {
+    if (command instanceof KvOperation.Transaction transaction) {
+      transaction.then().forEach(DeleteFilterValidator::checkStep);
+      transaction.otherwise().forEach(DeleteFilterValidator::checkStep);
+    } else if (command instanceof DocumentOperation.Delete delete) {
+      checkStep(delete);
+    }
+  }
+
+  private static void checkStep(KvOperation.Step step) {
+    // Without a filter, the IDs alone select the documents.
+    if (step instanceof DocumentOperation.Delete delete && delete.filter().getFieldsCount() > 0) {
+      Filter filter = Filter.of(delete.filter());
+      if (isAlways(true, filter) || hasEmptyAll(filter)) {
+        throw RequestException.invalid(
+            "the filter of this delete has an empty list or object that can make it match every"
+                + " document; omit the filter to delete the listed IDs unconditionally");
+      }
+    }
+  }
+
+  /**
+   * Returns whether empty lists or objects in the filter make it evaluate to {@code result} for
+   * every document.
+   */
+  private static boolean isAlways(boolean result, Filter filter) {
+    return switch (filter) {
+      case Filter.And(var parts) ->
+          result
+              ? parts.stream().allMatch(part -> isAlways(true, part))
+              : parts.stream().anyMatch(part -> isAlways(false, part));
+      case Filter.Or(var parts) ->
+          result
+              ? parts.stream().anyMatch(part -> isAlways(true, part))
+              : parts.stream().allMatch(part -> isAlways(false, part));
+      case Filter.Not(var part) -> isAlways(!result, part);
+      case Filter.Comparison(_, var operator, var values) ->
+          values.isEmpty() && operator == (result ? Operator.NIN : Operator.IN);
+    };
+  }
+
+  /**
+   * Returns whether the filter contains an empty {@code $all}. Such a condition only tests whether
+   * the field exists, so it or its negation may match every document.
+   */
+  private static boolean hasEmptyAll(Filter filter) {
+    return switch (filter) {
+      case Filter.And(var parts) -> parts.stream().anyMatch(DeleteFilterValidator::hasEmptyAll);
+      case Filter.Or(var parts) -> parts.stream().anyMatch(DeleteFilterValidator::hasEmptyAll);
+      case Filter.Not(var part) -> hasEmptyAll(part);
+      case Filter.Comparison(_, var operator, var values) ->
+          values.isEmpty() && operator == Operator.ALL;
+    };
+  }
+}

@@ -1,0 +1,187 @@
+package io.quorate.server.storage.disk;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.concurrent.NodeThreads;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors the free space on the data disk and manages the ballast, a file that reserves space and
+ * is deleted when the disk fills up. Free space is evaluated as if the ballast existed, so that
+ * deleting it is not mistaken for recovery: the disk stays {@code FULL} until the ballast fits
+ * again. A daemon thread polls every {@link DiskSpaceConfig#pollInterval}.
+ */
+public final class DiskSpaceMonitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
+
+  /**
+   * The free space required before an operation is retried on a full disk. With less, reopening the
+   * log and the state machine would immediately fill the disk again.
+   */
+  private static final long MIN_RESERVE_BYTES = 4 << 20;
+
+  /**
+   * The delay before the ballast file (reserved space) is written, so that writing it does not
+   * compete with startup for CPU and I/O.
+   */
+  private static final Duration BALLAST_DELAY = Duration.ofSeconds(5);
+
+  /**
+   * Receives changes of the disk space state. It is called with the guard's lock held, on the
+   * polling thread or the caller of {@link DiskSpaceMonitor#release}, and must not block.
+   */
+  @FunctionalInterface
+  public interface Listener {
+    void onChange(DiskSpace space, long usableBytes);
+  }
+
+  private final Ballast ballast;
+  private final DiskSpaceConfig config;
+  private final UsableSpace usableSpace;
+  private final Listener listener;
+
+  private final ScheduledExecutorService scheduler = NodeThreads.scheduler("disk-guard");
+
+  private volatile DiskSpace space = DiskSpace.OK;
+  private volatile long usableBytes;
+
+  /**
+   * Whether {@link #release} has reported a full disk, which overrides the free space reported by
+   * the file system.
+   */
+  @GuardedBy("this")
+  private boolean released;
+
+  /**
+   * Whether the polling thread creates the ballast file (reserved space) when it is missing and
+   * there is room for it.
+   */
+  @GuardedBy("this")
+  private boolean ballastEnabled;
+
+  /**
+   * Checks the free space once and starts polling. The ballast file, which reserves space for when
+   * the disk fills up, is created a few seconds later.
+   */
+  public DiskSpaceMonitor(Path dataDir, DiskSpaceConfig config, Listener listener)
+      throws IOException {
+    this(dataDir, config, UsableSpace.of(Files.createDirectories(dataDir)), listener);
+  }
+
+  DiskSpaceMonitor(Path dataDir, DiskSpaceConfig config, UsableSpace usableSpace, Listener listener)
+      throws IOException {
+    this.ballast = new Ballast(dataDir.resolve("ballast"), config.ballastBytes());
+    this.config = config;
+    this.usableSpace = usableSpace;
+    this.listener = listener;
+    ballast.deleteTempFile();
+    poll();
+    long period = config.pollInterval().toMillis();
+    var _ = scheduler.scheduleWithFixedDelay(this::poll, period, period, TimeUnit.MILLISECONDS);
+    var _ =
+        scheduler.schedule(this::enableBallast, BALLAST_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  synchronized void enableBallast() {
+    ballastEnabled = true;
+    poll();
+  }
+
+  public DiskSpace space() {
+    return space;
+  }
+
+  /** Returns the usable bytes left on a {@code FULL} disk, or -1 if the disk is not full. */
+  public long spareBytes() {
+    return space == DiskSpace.FULL ? usableBytes : -1;
+  }
+
+  /**
+   * Returns whether an operation that failed with "no space left" may be retried: either the disk
+   * is no longer {@code FULL}, or enough of the space freed by deleting the ballast file (reserved
+   * space) remains.
+   */
+  public boolean hasReserve() {
+    return space != DiskSpace.FULL
+        || usableBytes >= Math.max(config.ballastBytes() / 2, MIN_RESERVE_BYTES);
+  }
+
+  /**
+   * Frees the reserved space by deleting the ballast file, and marks the disk {@code FULL} until
+   * there is room to recreate that file. Call this when notified of {@code FULL}, or when a write
+   * fails with "no space left on device" before the next poll.
+   */
+  public synchronized void release() {
+    try {
+      ballast.release();
+      usableBytes = usableSpace.bytes();
+    } catch (IOException e) {
+      LOG.error("cannot delete the ballast", e);
+      usableBytes = 0;
+    }
+    released = true;
+    transitionTo(DiskSpace.FULL, usableBytes);
+  }
+
+  synchronized void poll() {
+    long usable;
+    try {
+      usable = usableSpace.bytes();
+    } catch (IOException e) {
+      LOG.warn("cannot read the free space of the data directory", e);
+      return;
+    }
+    usableBytes = usable;
+    DiskSpace next = classify(usable - ballast.missingBytes());
+    if (next != DiskSpace.FULL && !ballast.isPresent() && (ballastEnabled || released)) {
+      next = restoreBallast(next);
+    }
+    transitionTo(next, usable);
+  }
+
+  @GuardedBy("this")
+  private DiskSpace restoreBallast(DiskSpace next) {
+    try {
+      ballast.create();
+      released = false;
+      return next;
+    } catch (IOException e) {
+      LOG.debug("not enough free space to create the ballast file yet", e);
+      return released ? DiskSpace.FULL : next;
+    }
+  }
+
+  private DiskSpace classify(long bytes) {
+    long fullMargin = space == DiskSpace.FULL ? config.marginBytes() : 0;
+    if (bytes < config.fullBytes() + fullMargin) {
+      return DiskSpace.FULL;
+    }
+    long lowMargin = space == DiskSpace.OK ? 0 : config.marginBytes();
+    return bytes < config.lowBytes() + lowMargin ? DiskSpace.LOW : DiskSpace.OK;
+  }
+
+  private void transitionTo(DiskSpace next, long usable) {
+    if (next == space) {
+      return;
+    }
+    space = next;
+    try {
+      listener.onChange(next, usable);
+    } catch (RuntimeException e) {
+      // An uncaught exception would cancel the polling task.
+      LOG.error("disk space listener failed on state {}", next, e);
+    }
+  }
+
+  /** Stops polling. The ballast file (reserved space) is kept for the next startup. */
+  @Override
+  public void close() {
+    scheduler.shutdownNow();
+  }
+}

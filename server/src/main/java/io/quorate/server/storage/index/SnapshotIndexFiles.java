@@ -1,0 +1,98 @@
+package io.quorate.server.storage.index;
+
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Stages the indexes that arrive with a full sync. In transit, all files share one directory and
+ * have names such as {@code vectors-7-_0.cfs}: the kind of content, the collection number and
+ * Lucene's file name, which has no hyphen. Each index is unpacked into its own directory until its
+ * {@link IndexManager} adopts it.
+ */
+final class SnapshotIndexFiles {
+  private static final Pattern NAME = Pattern.compile("([a-z]+)-([0-9]+)-([A-Za-z0-9_.]+)");
+
+  private final Path directory;
+
+  /**
+   * Creates a handle to the received indexes of one kind.
+   *
+   * @param groupDirectory the group's directory
+   * @param kind the name of the kind of content
+   */
+  SnapshotIndexFiles(Path groupDirectory, String kind) {
+    this.directory = all(groupDirectory).resolve(kind);
+  }
+
+  private static Path all(Path groupDirectory) {
+    return groupDirectory.resolve("received");
+  }
+
+  static String name(String kind, long collection, String file) {
+    return kind + "-" + collection + "-" + file;
+  }
+
+  static boolean isIndexFileName(String file) {
+    return NAME.matcher(file).matches();
+  }
+
+  /**
+   * Unpacks the index files in a directory. If there are any, they replace all previously received
+   * indexes.
+   */
+  static void unpack(Path from, Path groupDirectory) throws IOException {
+    var createdDirectories = new HashSet<Path>();
+    try (var files = Files.list(from)) {
+      for (Path file : files.toList()) {
+        Matcher name = NAME.matcher(file.getFileName().toString());
+        if (name.matches()) {
+          if (createdDirectories.isEmpty()) {
+            DurableFiles.deleteTree(all(groupDirectory));
+          }
+          Path index = all(groupDirectory).resolve(name.group(1)).resolve(name.group(2));
+          if (createdDirectories.add(index)) {
+            Files.createDirectories(index);
+          }
+          link(file, index.resolve(name.group(3)));
+        }
+      }
+    } catch (IOException e) {
+      DurableFiles.deleteTree(all(groupDirectory)); // a partial index is useless
+      throw e;
+    }
+  }
+
+  /**
+   * Hard-links a file, or copies it if that fails. Sharing is safe because index files are
+   * immutable.
+   */
+  static void link(Path from, Path to) throws IOException {
+    try {
+      Files.createLink(to, from);
+    } catch (IOException | UnsupportedOperationException e) { // for example, across file systems
+      Files.copy(from, to);
+    }
+  }
+
+  /**
+   * Returns the directories of the indexes that have not been adopted yet, by collection number.
+   */
+  Map<Long, Path> all() throws IOException {
+    var all = new TreeMap<Long, Path>();
+    if (Files.isDirectory(directory)) {
+      try (var found = Files.list(directory)) {
+        for (Path each : found.toList()) {
+          all.put(Long.parseLong(each.getFileName().toString()), each);
+        }
+      }
+    }
+    return all;
+  }
+}

@@ -1,0 +1,82 @@
+package io.quorate.server.transport.grpc;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemory;
+import java.util.function.Consumer;
+
+/**
+ * Limits the direct memory used by partially received client messages. gRPC buffers a complete
+ * message for every call before the service sees it, and has no limit across calls. A call that
+ * exceeds the limit fails with {@code OVERLOADED}.
+ *
+ * <p>There is one instance per call, used on the call's event loop.
+ */
+final class InboundMemoryLimit extends ServerStreamTracer {
+  private static final RequestMemory BUFFERS =
+      new RequestMemory(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
+  private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
+
+  /** Installs the limit on the calls of the key-value service. */
+  static final Factory FACTORY =
+      new Factory() {
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+          return method.startsWith(KvGrpc.SERVICE_NAME + "/")
+              ? new InboundMemoryLimit()
+              : new ServerStreamTracer() {};
+        }
+      };
+
+  private final RequestMemory.Reservation buffered = BUFFERS.open();
+  private Consumer<RequestException> abort = reason -> {};
+  private boolean closed;
+
+  /** Registers the callback that aborts the current call if the call exceeds the limit. */
+  static void onExceeded(Consumer<RequestException> abort) {
+    InboundMemoryLimit current = KEY.get();
+    if (current != null) {
+      current.abort = abort;
+    }
+  }
+
+  @Override
+  public Context filterContext(Context context) {
+    return context.withValue(KEY, this);
+  }
+
+  @Override
+  public void inboundWireSize(long bytes) {
+    try {
+      reserve(bytes);
+    } catch (RequestException e) {
+      close();
+      abort.accept(e);
+    }
+  }
+
+  private synchronized void reserve(long bytes) {
+    if (!closed) {
+      buffered.grow(bytes);
+    }
+  }
+
+  private synchronized void close() {
+    closed = true;
+    buffered.close();
+  }
+
+  @Override
+  public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+    buffered.close();
+  }
+
+  @Override
+  public void streamClosed(Status status) {
+    close();
+  }
+}

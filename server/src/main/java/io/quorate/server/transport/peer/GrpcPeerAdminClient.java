@@ -1,0 +1,128 @@
+package io.quorate.server.transport.peer;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.Channel;
+import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterGrpc.ClusterFutureStub;
+import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.MembershipReply;
+import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.ScrubReport;
+import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.PeerAdminClient;
+import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.UnaryCall;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Calls another node's Cluster service over gRPC, to forward administrative requests. */
+public final class GrpcPeerAdminClient implements PeerAdminClient {
+  private final Function<String, Channel> channels;
+
+  /**
+   * Creates a client.
+   *
+   * @param channels a function that maps an address (host:port) to a long-lived channel that
+   *     reconnects automatically
+   */
+  public GrpcPeerAdminClient(Function<String, Channel> channels) {
+    this.channels = channels;
+  }
+
+  @Override
+  public CompletableFuture<LeaderChange> transferLeadership(
+      String address, TransferRequest request, Deadline deadline) {
+    TransferRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+    return call(address, deadline, stub -> stub.transferLeadership(sent));
+  }
+
+  @Override
+  public CompletableFuture<LeaderChange> stepDown(
+      String address, StepDownRequest request, Deadline deadline) {
+    StepDownRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+    return call(address, deadline, stub -> stub.stepDown(sent));
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> addNode(
+      String address, AddNodeRequest request, Deadline deadline) {
+    AddNodeRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+    return call(address, deadline, stub -> stub.addNode(sent));
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> removeNode(
+      String address, NodeRequest request, Deadline deadline) {
+    NodeRequest sent = withTimeout(request, deadline);
+    return call(address, deadline, stub -> stub.removeNode(sent));
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> promoteNode(
+      String address, NodeRequest request, Deadline deadline) {
+    NodeRequest sent = withTimeout(request, deadline);
+    return call(address, deadline, stub -> stub.promoteNode(sent));
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> demoteNode(
+      String address, NodeRequest request, Deadline deadline) {
+    NodeRequest sent = withTimeout(request, deadline);
+    return call(address, deadline, stub -> stub.demoteNode(sent));
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> drainNode(
+      String address, NodeRequest request, Deadline deadline) {
+    NodeRequest sent = withTimeout(request, deadline);
+    return call(address, deadline, stub -> stub.drainNode(sent));
+  }
+
+  @Override
+  public CompletableFuture<ScrubReport> scrub(
+      String address, ScrubRequest request, Deadline deadline) {
+    ScrubRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+    return call(address, deadline, stub -> stub.scrub(sent));
+  }
+
+  private <T> CompletableFuture<T> call(
+      String address, Deadline deadline, Function<ClusterFutureStub, ListenableFuture<T>> method) {
+    return UnaryCall.future(
+        () ->
+            method.apply(
+                ClusterGrpc.newFutureStub(channels.apply(address))
+                    .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)),
+        failure ->
+            neverConnected(failure)
+                ? RequestException.unavailable(address + " is unreachable")
+                : StatusMapper.fromStatus(failure));
+  }
+
+  /** Returns whether the call failed while connecting, so that the other node never received it. */
+  private static boolean neverConnected(Throwable failure) {
+    // These exceptions come only from connect() and name resolution. The channels do not retry
+    // calls.
+    Throwable cause = failure.getCause();
+    return cause instanceof ConnectException || cause instanceof UnknownHostException;
+  }
+
+  private static NodeRequest withTimeout(NodeRequest request, Deadline deadline) {
+    return request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+  }
+
+  /**
+   * Returns the remaining time in milliseconds, but at least 1, because 0 would select the default
+   * timeout.
+   */
+  private static int remainingMillis(Deadline deadline) {
+    return Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
+  }
+}

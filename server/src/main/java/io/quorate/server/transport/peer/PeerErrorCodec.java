@@ -1,0 +1,42 @@
+package io.quorate.server.transport.peer;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.quorate.proto.v1.Error;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.transport.rpc.StatusMapper;
+import java.io.IOException;
+
+/**
+ * Converts the failures of checkpoint RPCs to and from gRPC statuses. A RequestException is carried
+ * intact in the trailers. The receiver treats any other failure as a broken connection.
+ */
+final class PeerErrorCodec {
+  private PeerErrorCodec() {}
+
+  static StatusException toWire(Exception e) {
+    if (e instanceof RequestException rejection) {
+      Metadata trailers = new Metadata();
+      trailers.put(StatusMapper.TRAILER, rejection.error());
+      return Status.FAILED_PRECONDITION
+          .withDescription(rejection.getMessage())
+          .asException(trailers);
+    }
+    return Status.INTERNAL.withDescription(e.toString()).withCause(e).asException();
+  }
+
+  /**
+   * Converts a failed call to an IOException for the caller to throw.
+   *
+   * @throws RequestException if the remote node rejected the call with one
+   */
+  static IOException fromWire(StatusException e) {
+    Metadata trailers = e.getTrailers();
+    Error rejection = trailers == null ? null : trailers.get(StatusMapper.TRAILER);
+    if (rejection != null) {
+      throw new RequestException(rejection);
+    }
+    return new IOException(e.getMessage(), e);
+  }
+}

@@ -1,0 +1,46 @@
+package io.quorate.server.transport.peer;
+
+import com.google.protobuf.ByteString;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.GroupIdCodec;
+import io.quorate.server.api.GroupIdentities;
+import io.quorate.server.api.RequestException;
+import java.util.Optional;
+
+/**
+ * Stamps outgoing peer frames with the group ID and protocol version, and validates both on
+ * incoming frames.
+ */
+public record PeerFrameIdentity(ByteString groupId) {
+  /** Creates an instance for the group with the given ID, a UUID in text form. */
+  public static PeerFrameIdentity of(String groupId) {
+    return new PeerFrameIdentity(GroupIdCodec.bytes(groupId));
+  }
+
+  public PeerFrame stamp(PeerFrame.Builder frame) {
+    return frame.setProtocol(GroupIdentities.PROTOCOL).setGroupId(groupId).build();
+  }
+
+  /**
+   * Returns the error for a frame from another group or with a newer protocol version, or empty if
+   * the frame is acceptable. Frames without a group ID are accepted, because older nodes send it
+   * only in the handshake.
+   */
+  public Optional<RequestException> rejection(int protocol, ByteString group) {
+    if (group.isEmpty() || (group.equals(groupId) && protocol <= GroupIdentities.PROTOCOL)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        group.equals(groupId)
+            ? RequestException.invalid(
+                "frame uses node protocol version %d, but this node supports at most version %d"
+                    .formatted(protocol, GroupIdentities.PROTOCOL))
+            : RequestException.of(
+                ErrorCode.WRONG_CLUSTER,
+                Outcome.NOT_APPLIED,
+                "this node is a member of group %s, not %s"
+                    .formatted(GroupIdCodec.text(groupId), GroupIdCodec.text(group))));
+  }
+}
