@@ -9,7 +9,10 @@ import io.quorate.embedded.Quorate;
 import java.time.Duration;
 import java.util.Map;
 
-/** Follows Needle's replication guide call by call, using Quorate's Java API. Run by needle.sh. */
+/**
+ * Follows the replication guide of Needle, a vector database, step by step with Quorate's Java
+ * API. The section comments are the guide's headings. The script needle.sh runs this class.
+ */
 class Needle {
   static void main() throws Exception {
     // Primary-Replica Setup

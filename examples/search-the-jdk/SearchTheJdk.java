@@ -18,7 +18,10 @@ import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** Exports each JDK type as a document with its name, its Javadoc and an embedding of both. */
+/**
+ * Exports each JDK type as a searchable document that contains the type's name, its Javadoc, and a
+ * vector embedding of that text.
+ */
 class SearchTheJdk {
   private static final int DIMENSION = 256;
   private static final Pattern COMMENT = Pattern.compile("/\\*\\*(.*?)\\*/", Pattern.DOTALL);
@@ -72,8 +75,8 @@ class SearchTheJdk {
         comment = comments.group(1);
         end = comments.end();
       }
-      // Accept the match only if no statement separates it from the last Javadoc comment. This
-      // skips text in comments that looks like the type's declaration.
+      // Accept the match only if there is no semicolon between it and the preceding Javadoc
+      // comment. This skips text inside comments that merely looks like the type's declaration.
       if (end >= 0 && source.substring(end, declared.start()).indexOf(';') < 0) {
         break;
       }

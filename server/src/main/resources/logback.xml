@@ -20,7 +20,7 @@
   <logger name="org.apache.ratis.thirdparty.io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <!-- Ratis warns many times a second about an unreachable peer. Status and metrics already report this. -->
   <logger name="org.apache.ratis.grpc.server" level="ERROR"/>
-  <!-- Ratis logs a stack trace whenever a peer stops. DivisionSupervisor reports permanent failures. -->
+  <!-- Ratis logs a stack trace whenever a peer stops. RaftMemberSupervisor reports permanent failures. -->
   <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
   <!-- StateMachineCallbacks already logs entries that fail to apply. This logger would repeat that with a stack trace. -->
   <logger name="org.apache.ratis.server.impl.StateMachineUpdater" level="OFF"/>

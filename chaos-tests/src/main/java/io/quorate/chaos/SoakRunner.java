@@ -19,12 +19,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Runs random workloads under random nemeses until the time limit or the first violation: {@code
- * chaos-tests/lab/soak --hours 2 [--seed N] [--workloads a,b] [--nemeses c,d+e] [--nodes 3]
- * [--preset ci]}. The directory of a failed round is kept.
+ * Runs a soak test: random workloads under random nemeses (fault injectors), until the time limit
+ * expires or a checker finds a violation. Usage: {@code chaos-tests/lab/soak --hours 2 [--seed N]
+ * [--workloads a,b] [--nemeses c,d+e] [--nodes 3] [--preset ci]}. The directory of a failed round
+ * is kept.
  *
  * <p>Workloads and nemeses that are named on the command line replace the random choice. Nemeses
- * are sampled without replacement, so all of them have run after about eight rounds. Each round
+ * are sampled without replacement, so every nemesis has run after about eight rounds. Each round
  * prints the arguments that reproduce it.
  */
 public final class SoakRunner {
@@ -32,14 +33,14 @@ public final class SoakRunner {
   private static final int WORKLOADS_PER_ROUND = 3;
 
   /**
-   * Every Nth round injects disk faults. The other rounds do not, because disk faults need loop
-   * devices, which are slow and limited in number.
+   * The interval, in soak test rounds, between rounds that inject disk faults. Disk faults are not
+   * injected in every round because they need loop devices, which are slow and limited in number.
    */
   private static final int ROUNDS_PER_DISK_ROUND = 4;
 
   /**
-   * The number of other nemeses that are added to a round of disk faults, so that disk faults can
-   * overlap with other kinds of faults.
+   * The number of non-disk nemeses to add to a soak test round that injects disk faults, so that
+   * disk faults can overlap with other kinds of faults.
    */
   private static final int EXTRA_NEMESES_PER_DISK_ROUND = 3;
 
@@ -153,8 +154,8 @@ public final class SoakRunner {
         new ArrayList<>(
             sample(availableNemeses(onDisks), seed, onDisks ? diskRounds : round - diskRounds));
     if (onDisks) {
-      // Exclude network faults, because a node's network namespace would keep its loop disk busy
-      // even after the disk is unmounted.
+      // Exclude network faults. They run each node in its own network namespace, which would keep
+      // the node's loop device busy even after the file system is unmounted.
       FaultPhase.shuffled(availableNemeses(false), random).stream()
           .filter(nemesis -> nemesis.mechanism().family() != FaultMechanism.NETWORK)
           .limit(EXTRA_NEMESES_PER_DISK_ROUND)

@@ -3,8 +3,8 @@ package io.quorate.chaos;
 import java.util.SplittableRandom;
 
 /**
- * The seed of all random choices in the tests. The tests print the seed, and {@code
- * -Dquorate.seed=N} reproduces it.
+ * The seed of all random choices in the tests. The tests print the seed; pass it as {@code
+ * -Dquorate.seed=N} to repeat the same choices.
  */
 public final class TestSeed {
   private static final long VALUE = Long.getLong("quorate.seed", System.nanoTime() & 0xFFFF_FFFFL);

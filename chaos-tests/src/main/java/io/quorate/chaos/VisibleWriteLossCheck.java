@@ -28,20 +28,20 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Checks that no client observes a write that is lost with the primary: {@code
+ * Checks that a write that any client has observed survives the loss of the primary. Usage: {@code
  * chaos-tests/lab/vanished-writes [--rounds 100] [--seed N] [--mode semi-sync]}.
  *
- * <p>The test pauses both replicas, lets the primary run briefly, and then kills it permanently.
- * Meanwhile, clients write, read at every consistency level, and send conditional writes that fail.
- * Every write that a client observed in any of these ways must be in the log of a replica. In async
- * mode, many such writes are lost.
+ * <p>The test pauses both replicas, lets the primary run briefly, and then kills the primary
+ * permanently. Meanwhile, clients write, read at every consistency level, and send conditional
+ * writes that fail. Every write that a client observed in any of these ways must be in the log of
+ * a replica. In async mode, many such writes are lost.
  */
 public final class VisibleWriteLossCheck {
   private static final List<String> OPTIONS = List.of("--rounds", "--seed", "--mode");
 
   /**
-   * Matches the unique token that identifies a write. Each token is written once, as a key or a
-   * value.
+   * Matches the marker, such as {@code <1.42>}, that identifies one write of the test. Each marker
+   * is written only once, as a key or as a value.
    */
   private static final Pattern TOKEN = Pattern.compile("<\\d+\\.\\d+>");
 
@@ -219,8 +219,8 @@ public final class VisibleWriteLossCheck {
   }
 
   /**
-   * Returns the unique tokens of all writes in the replicas' logs. Kills the replicas first, so
-   * that entries still in flight are not counted.
+   * Returns the unique markers of all test writes found in the replicas' logs. Kills the replicas
+   * first, so that log entries still in flight from the primary are not counted.
    */
   private static Set<String> replicatedTokens(Cluster cluster) throws IOException {
     var replicas = List.of(cluster.node(2), cluster.node(3));

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 class AllNemesesIT {
   private static final int NODES = 3;
 
-  /** All workloads except "outcomes", which is slow while nodes are down. */
+  /**
+   * The workloads to run. The workload named "outcomes" is left out because it is slow while nodes
+   * are down.
+   */
   private static final List<Workload> WORKLOADS =
       Workloads.all().stream().filter(workload -> !workload.name().equals("outcomes")).toList();
 

@@ -41,8 +41,8 @@ class BackupIT {
         // Throttle the copy, so that the test can kill the source node in the middle of a backup.
         // The full-scale run has more data and needs a higher rate.
         .set("snapshot.rate_bytes_per_second", TestScale.of(4, 128) + "MiB")
-        // A small limit makes the node trim the change log, which would otherwise double the size
-        // of each backup.
+        // Limit the size of the change log (the stored history of recent writes), which would
+        // otherwise double the size of each backup.
         .set("change_log.bytes", "16MiB")
         .run(this::loseAllNodesAndRestore);
   }
@@ -107,8 +107,8 @@ class BackupIT {
   }
 
   /**
-   * Restores the backup into a scratch directory and checks that its digest equals the source
-   * node's digest at the backup's index.
+   * Restores the backup into a scratch directory and checks that the restored data has the same
+   * digest as the source node's data at the backup's log index.
    */
   private static void assertRestorable(Cluster cluster, Path repository, JsonNode backup)
       throws IOException {

@@ -127,8 +127,8 @@ class ClusterControlIT {
     cluster.transferTo(drained);
     cluster.awaitHealthy();
     cluster.drain(drained);
-    // Draining a node transfers its leadership asynchronously. Wait for that transfer, so that it
-    // cannot undo the explicit transfer below.
+    // A drained leader transfers leadership asynchronously. Wait for that transfer to finish, so
+    // that it cannot undo the explicit transfer below.
     cluster.awaitLeaderOtherThan(drained);
     cluster.heal();
     cluster.transferTo(drained);

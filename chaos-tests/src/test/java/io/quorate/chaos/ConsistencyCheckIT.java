@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tampers with the data of stopped nodes: a key on a replica, a byte in a replica's file, and a key
- * on the leader. Each inconsistency must be detected under write load, halt the affected node, and
- * be repaired by a resync.
+ * Tests that the cluster detects tampered data under write load. The test stops a node and changes
+ * a key on a replica, a byte in a replica's file, or a key on the leader. In each case the
+ * affected node must halt, and copying the data from a healthy node must repair it.
  */
 class ConsistencyCheckIT {
   private static final String KEY = "tampered";
@@ -70,7 +70,8 @@ class ConsistencyCheckIT {
     stopAfterPersistingKey(cluster, victim);
     var file = FileCorruption.flipBytes(victim.data(), TABLE).getFileName().toString();
     victim.start();
-    // The node's own reads may detect the corruption before the scrub does.
+    // A normal read on the node may detect the corruption before the scrub (the full data
+    // comparison) does.
     Await.until(
         "the corruption is detected",
         Cluster.TIMEOUT,
@@ -104,8 +105,9 @@ class ConsistencyCheckIT {
   }
 
   /**
-   * Tampers with a key's version on a replica, and checks that the replica halts when a later write
-   * to that key makes its digest diverge, without any scrub.
+   * Tampers with a key's version on a replica and then writes that key again. The write makes the
+   * replica's data digest differ from the leader's, so the replica must halt even though no scrub
+   * (full data comparison) runs.
    */
   private static void divergeReplicaDigest(Cluster cluster) throws IOException {
     var victim = cluster.followers().getFirst();
@@ -131,8 +133,8 @@ class ConsistencyCheckIT {
   }
 
   /**
-   * Retries a scrub until it covers every node. A scrub skips a restarted node until the leader has
-   * reconnected to it.
+   * Retries a scrub (a comparison of the nodes' data) until every node takes part. A scrub skips a
+   * restarted node until the leader has reconnected to that node.
    */
   private static ScrubReport completeScrub(Cluster cluster) {
     return Await.value(

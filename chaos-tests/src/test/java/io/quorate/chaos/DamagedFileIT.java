@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a node with a corrupted file never serves its contents and reports the file and the
- * remedy, while the rest of the cluster stays available.
+ * Tests that a node never serves data from a corrupted file. The node must report which file is
+ * corrupted and how to repair it, and the rest of the cluster must stay available.
  */
 class DamagedFileIT {
   private static final int VALUE_BYTES = 16 << 10;
@@ -92,8 +92,8 @@ class DamagedFileIT {
   }
 
   /**
-   * Scans the node's keys until the node halts. The scans make the node read corrupt blocks that it
-   * might not read otherwise, and they must fail once it has halted.
+   * Scans the node's keys repeatedly until the node detects the corruption and halts. Without the
+   * scans, the node might never read the corrupt blocks. Scans must fail once the node has halted.
    */
   private static void awaitHalted(Cluster cluster, ClusterNode node) {
     Await.until(

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the disk-stall drill, which needs a separate file system for each node. The test sets these
- * up by running the commands in the drill's error message.
+ * Tests the {@code quorate drill} scenario that stalls a disk. The drill needs a separate file
+ * system for each node, and the test creates them by running the commands that the drill's error
+ * message suggests.
  */
 @Tag(Tier.STORAGE)
 class DiskStallDrillIT {

@@ -19,7 +19,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Force-promotes two replicas that are unaware of each other and then reconnects them. */
+/**
+ * Tests a split brain. Two replicas are each forcibly promoted to primary while they cannot reach
+ * each other, and are then reconnected.
+ */
 @Tag(Tier.PRIMARY)
 class DivergedHistoryIT {
   private static final String DIVERGENCE_MESSAGE = "two diverged histories";
@@ -56,8 +59,8 @@ class DivergedHistoryIT {
   }
 
   /**
-   * Creates two diverged histories. Afterward n2 is the paused primary of one, and n3 is the
-   * primary of the other, with n1 as its replica.
+   * Creates a split brain with two diverged histories. On one side, n2 is the primary and is
+   * paused. On the other side, n3 is the primary and n1 is its replica.
    */
   private static void diverge(Cluster cluster) {
     var former = cluster.node(1);
@@ -103,7 +106,8 @@ class DivergedHistoryIT {
   }
 
   /**
-   * Keeps one history and discards the other, following the procedure in docs/guides/runbooks.md.
+   * Resolves the split brain by keeping the data of {@code kept} and discarding the data of the
+   * other side, as described in docs/guides/runbooks.md.
    */
   private static void keepOneHistory(Cluster cluster, ClusterNode kept, List<ClusterNode> discarded)
       throws IOException {

@@ -47,7 +47,7 @@ class DocumentedCommandsIT {
   }
 
   /**
-   * Hides Maven behind a stub, so that the {@code quorate} launcher script cannot rebuild the
+   * Replaces Maven with a stub, so that the {@code quorate} launcher script cannot rebuild the
    * classes that other tests are using.
    */
   private static void disableMaven(Path directory) throws IOException {

@@ -65,15 +65,21 @@ class DocumentsIT {
   private static final int QUERIES = TestScale.of(50, 1_000);
 
   /**
-   * The minimum number of searches that must succeed right after a write. The same minimum applies
-   * to searches after a delete.
+   * The minimum number of successful searches for a document that was just written. The test
+   * requires the same number of searches for a document that was just deleted.
    */
   private static final int MIN_SEARCHES = TestScale.of(50, 10_000);
 
-  /** The number of linearizable searches on another node that found a just-written document. */
+  /**
+   * The number of linearizable searches that found a document right after it was written through a
+   * different node.
+   */
   private final AtomicInteger found = new AtomicInteger();
 
-  /** The number of searches on another node that correctly omitted a just-deleted document. */
+  /**
+   * The number of searches that correctly omitted a document right after it was deleted through a
+   * different node.
+   */
   private final AtomicInteger omitted = new AtomicInteger();
 
   private volatile boolean stopped;
@@ -132,8 +138,8 @@ class DocumentsIT {
   }
 
   /**
-   * Returns a fault that kills the leader. After the second kill and every tenth one after that, it
-   * also resyncs a follower from the leader.
+   * Returns a fault that kills the leader. After the second kill and every tenth kill after that,
+   * the fault also forces a follower to receive a full snapshot from the leader.
    */
   private static Fault killsAndFullSyncs() {
     var kills = new AtomicInteger();
@@ -154,8 +160,8 @@ class DocumentsIT {
   }
 
   /**
-   * A wiped node must copy the search indexes during its full sync, because rebuilding them would
-   * take minutes for a large collection.
+   * A wiped node must receive the search indexes together with the snapshot, because rebuilding
+   * the indexes would take minutes for a large collection.
    */
   @Test
   void wipedNodeReceivesIndexesInsteadOfRebuildingThem() throws Exception {
@@ -254,8 +260,8 @@ class DocumentsIT {
   }
 
   /**
-   * Writes, deletes and searches a private set of documents. The writer therefore knows which of
-   * them exist, except after a write with an unknown outcome.
+   * A thread that writes, deletes and searches documents that no other thread modifies. The thread
+   * therefore knows which of these documents exist, except after a write with an unknown outcome.
    */
   private final class Writer extends Thread {
     private final DocumentCollection documents;
@@ -453,8 +459,8 @@ class DocumentsIT {
   }
 
   /**
-   * Checks that all nodes rank results identically, although their index segments and the deleted
-   * documents in those segments differ.
+   * Checks that all nodes rank search results identically, even though each node's Lucene index
+   * has different segments and retains different deleted documents.
    */
   private static void assertEqualRanks(Cluster cluster, SplittableRandom random) {
     var clients = new ArrayList<QuorateClient>();

@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Runs drills through the command line against a local cluster of real processes. The tests are
- * ordered because they share one cluster and change its timeouts partway through. Starting a second
- * cluster would take longer than the drills themselves.
+ * Tests {@code quorate drill}, the command that rehearses failures, against a local cluster of
+ * real processes. The tests are ordered because they share one cluster and change its timeouts
+ * partway through. Starting a second cluster would take longer than the drills themselves.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag(Tier.CONSENSUS)
@@ -53,15 +53,16 @@ class DrillIT {
   private static final int LAN_TIMEOUT_MS = 150;
 
   /**
-   * The heartbeat interval of the {@code ci} preset. A leader's last heartbeat can precede its
-   * failure by this much.
+   * The heartbeat interval of the {@code ci} configuration preset. When a leader fails, up to this
+   * much of the followers' election timeout may already have elapsed.
    */
   private static final int CI_HEARTBEAT_MS = 250;
 
   private static final int LAN_HEARTBEAT_MS = 50;
 
   /**
-   * How long a drill keeps its fault active after the first writes succeed under the new leader.
+   * How long {@code quorate drill} leaves an injected fault in place after the new leader has
+   * acknowledged its first writes.
    */
   private static final long FAULT_HOLD_NS = 1_000_000_000;
 
@@ -138,8 +139,8 @@ class DrillIT {
   }
 
   /**
-   * Runs a drill that must pass, checks the properties common to all drills, and returns its JSON
-   * report.
+   * Runs {@code quorate drill} with the given failure scenario and requires it to pass. Checks the
+   * report fields that all scenarios share, and returns the JSON report.
    */
   private static JsonNode runPassingDrill(String name) throws Exception {
     var result = drill(name);
@@ -177,8 +178,8 @@ class DrillIT {
   }
 
   /**
-   * Returns the milliseconds from the fault injection to the first write acknowledged after it. If
-   * the fault caused a leader change, only writes acknowledged by another node count.
+   * Returns the time in milliseconds from injecting the fault to the next acknowledged write. If
+   * the fault caused a leader change, writes acknowledged by the old leader are ignored.
    */
   private static double firstWriteMs(History history, JsonNode fault) {
     var at = fault.get("time_ns").asLong();
@@ -205,7 +206,10 @@ class DrillIT {
     assertTrue(leftovers.isEmpty(), leftovers::toString);
   }
 
-  /** Checks the additional fields reported by a drill that causes a leader change. */
+  /**
+   * Checks the election details in the JSON report of a {@code quorate drill} run that caused a
+   * leader change.
+   */
   private static void assertElected(JsonNode json) {
     var fault = json.get("strikes").get(json.get("strikes").size() - 1);
     assertTrue(fault.get("led").asBoolean() && fault.get("new_leader").asBoolean(), json::toString);
@@ -312,8 +316,9 @@ class DrillIT {
     }
   }
 
-  // Returns why the partition drill cannot run on this machine. It needs real root privileges,
-  // because the root user of a user namespace cannot create cgroups.
+  // Returns why the network partition drill cannot run on this machine, or empty if it can. The
+  // drill needs real root privileges, because the root user of a user namespace cannot create
+  // cgroups.
   private static Optional<String> missingForPartition() {
     return FaultInjectionPrivileges.missingForNetworks()
         .or(FaultInjectionPrivileges::missingForMounts);

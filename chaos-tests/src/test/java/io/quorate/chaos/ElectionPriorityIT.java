@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the successor named in the cluster status is the node that is elected when the leader
+ * Tests that the cluster status correctly predicts which node will be elected when the leader
  * dies.
  */
 @Tag(Tier.CONSENSUS)

@@ -42,7 +42,7 @@ class ExactSearchIT {
   private static final int DOCUMENTS = 10_000;
   private static final int QUERIES = TestScale.of(200, 100_000);
 
-  /** The minimum number of changes to make while queries are running. */
+  /** The minimum number of document writes to perform while queries are running. */
   private static final int CHANGES = 40;
 
   private static final int THREADS = 4;
@@ -50,8 +50,8 @@ class ExactSearchIT {
   private static final int K = 10;
 
   /**
-   * The pause between writes. It limits scan cost, because a scan steps over every overwritten
-   * version until RocksDB compacts it away.
+   * The pause between writes. Writing less often keeps exact searches fast, because a search has
+   * to skip every overwritten version of a document until RocksDB compacts it away.
    */
   private static final Duration BETWEEN_WRITES = Duration.ofMillis(TestScale.of(50, 1_000));
 

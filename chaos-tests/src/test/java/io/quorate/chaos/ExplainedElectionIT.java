@@ -36,16 +36,16 @@ class ExplainedElectionIT {
   private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.REQUESTED);
 
   /**
-   * How long to wait for the former leader to rejoin and add its own view of the failure to the
-   * election record.
+   * How long to wait for the former leader to rejoin and report why it lost leadership. The
+   * cluster adds that report to its stored record of the election.
    */
   private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
 
   private final Map<ClusterNode, LoopDisk> disks = new HashMap<>();
 
   /**
-   * A way to force a leader change, together with the cause that the election record must report
-   * for it.
+   * A way to force a leader change, together with the cause that the cluster's election history
+   * must report for it.
    */
   private enum Injected {
     KILL,
@@ -107,8 +107,9 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Checks that the final version of each election record names the injected fault as the cause. A
-   * record may name another cause until the former leader has updated it.
+   * Checks that the cluster's election history names the injected fault as the cause of each
+   * election. Only the final version of each record is checked, because the former leader may
+   * correct the cause when it rejoins.
    */
   private static void assertCausesIdentified(
       List<Injected> injections, List<Long> terms, Cluster cluster) {
@@ -143,8 +144,8 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Injects the fault, heals it, and waits until the election record is final. Returns the term
-   * before the fault.
+   * Injects the fault, heals it, and waits until the cluster has recorded the final cause of the
+   * resulting election. Returns the Raft term from before the fault.
    */
   private long inject(Injected injected, Cluster cluster, VirtualNetwork network) throws Exception {
     var victim = cluster.leader();
@@ -180,8 +181,8 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Transfers leadership, retrying because the transfer is rejected until a follower has caught up
-   * after the previous fault.
+   * Transfers leadership to another node. Retries because the leader rejects the transfer until a
+   * follower has caught up after the previous fault.
    */
   private static void transfer(Cluster cluster, ClusterNode leader) {
     var target =
@@ -215,8 +216,9 @@ class ExplainedElectionIT {
   }
 
   /**
-   * Waits for the former leader to add its own view of the failure to the election record. No such
-   * update is expected if the leader was killed or was asked to transfer leadership.
+   * Waits until the former leader has rejoined and added the reason why it lost leadership to the
+   * cluster's election history. No such update is expected if the leader was killed or was asked
+   * to transfer leadership.
    */
   private static void awaitAmendment(Cluster cluster, long afterTerm) {
     try {

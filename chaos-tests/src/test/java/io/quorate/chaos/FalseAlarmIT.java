@@ -23,9 +23,10 @@ class FalseAlarmIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(7);
 
   /**
-   * The maximum number of Raft terms that the followers may use up by wrongly suspecting the
-   * leader. They can suspect the same process once every three seconds. Each resulting election
-   * uses a term, as does each election that a follower loses because the leader's log is longer.
+   * The maximum increase in the Raft term while the followers wrongly believe that the leader has
+   * died. A follower can suspect the same leader process once every three seconds, and each
+   * suspicion can start an election. An election that a follower loses because its log is behind
+   * also increases the term.
    */
   private static final int MAX_TERMS = 6;
 
@@ -71,8 +72,8 @@ class FalseAlarmIT {
     var term = cluster.status(leader).raft().term();
     try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
-      // Leave the followers connected to each other, because they start an early election only
-      // after telling each other that the leader appears to be dead.
+      // Leave the followers connected to each other. They start an election before the election
+      // timeout only after telling each other that the leader appears to be dead.
       for (var follower : cluster.followers()) {
         network.reject(follower, leader, leader.port());
       }

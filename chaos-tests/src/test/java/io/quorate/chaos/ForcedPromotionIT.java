@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Repeatedly kills an async primary that has unreplicated writes. When the node rejoins, its
- * rollback file must contain exactly the writes that the cluster lost.
+ * Repeatedly kills an async primary that has unreplicated writes. When the former primary rejoins,
+ * it discards those writes and saves them in a rollback file. That file must contain exactly the
+ * writes that the cluster lost.
  */
 @Tag(Tier.PRIMARY)
 class ForcedPromotionIT {
@@ -125,8 +126,8 @@ class ForcedPromotionIT {
   }
 
   /**
-   * Force-promotes the replica after checking that the promotion is rejected unless data loss is
-   * accepted. Retries because both replicas may still be starting.
+   * Forces the promotion of the replica to primary, after checking that the promotion is rejected
+   * unless the caller accepts data loss. Retries because the replicas may still be starting.
    */
   private static PromotionResult promote(Cluster cluster, ClusterNode replica) {
     var done = new AtomicReference<PromotionResult>();

@@ -57,8 +57,8 @@ class FrozenNodeIT {
   }
 
   /**
-   * Runs the calls and returns their sorted latencies in nanoseconds. Any failed call fails the
-   * test.
+   * Sends a series of key-value requests and returns their latencies in nanoseconds, sorted. Any
+   * failed request fails the test.
    */
   private long[] call(Kv kv) throws Exception {
     try (var executor = Executors.newFixedThreadPool(THREADS)) {

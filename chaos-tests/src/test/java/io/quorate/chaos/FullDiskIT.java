@@ -25,14 +25,20 @@ import org.junit.jupiter.api.Test;
 /** Tests how the cluster behaves when disks fill up, and that it recovers when space is freed. */
 @Tag(Tier.STORAGE)
 class FullDiskIT {
-  /** Errors that a node may log if its disk fills up between two free-space checks. */
+  /**
+   * The errors that a node may log if its disk fills up before its periodic free-space check
+   * notices.
+   */
   private static final String[] DISK_FULL_ERRORS = {
     "space left", "could not be applied", "Log already failed", "StateMachineUpdater", "RaftLog"
   };
 
   private static final int MEGABYTES = 160;
 
-  /** The number of concurrent puts, enough to fill the disks between two free-space checks. */
+  /**
+   * The number of concurrent puts. It is high enough to fill the disks before the nodes' periodic
+   * free-space check notices.
+   */
   private static final int CONCURRENT_PUTS = 40;
 
   @Test

@@ -7,8 +7,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the scripts in {@code examples/guides}, which replay the replication guides of other
- * products against Quorate.
+ * Runs the scripts in {@code examples/guides}. Each script follows another product's replication
+ * guide step by step, using Quorate instead of that product.
  */
 class GuidesIT {
   @ParameterizedTest

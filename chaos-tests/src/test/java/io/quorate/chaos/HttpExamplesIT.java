@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs the curl commands from the Nexus, Synap, Vectorizer and platform guides, changing only hosts
- * and ports.
+ * Tests HTTP compatibility by running the curl commands from the replication guides of other
+ * products, such as Nexus, Synap and Vectorizer. Only hosts and ports are changed.
  */
 class HttpExamplesIT {
   @RegisterExtension

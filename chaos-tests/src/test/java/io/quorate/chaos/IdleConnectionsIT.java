@@ -62,8 +62,8 @@ class IdleConnectionsIT {
   }
 
   /**
-   * Opens idle connections, alternating between the client port and the Raft port, until one is not
-   * accepted.
+   * Opens idle connections to the node, alternating between the client port and the Raft port,
+   * until the node stops accepting them.
    */
   private static void connect(ClusterNode node, List<Socket> sockets) throws IOException {
     for (var i = 0; i < IDLE_CONNECTIONS; i++) {
@@ -71,11 +71,11 @@ class IdleConnectionsIT {
       sockets.add(socket);
       socket.setSoTimeout(Math.toIntExact(ACCEPT_TIMEOUT.toMillis()));
       try {
-        var _ = socket.getInputStream().read(); // waits for the server's HTTP/2 preface
+        var _ = socket.getInputStream().read(); // waits for the HTTP/2 SETTINGS frame
       } catch (SocketTimeoutException full) {
         return;
       } catch (SocketException closed) {
-        // The server evicted this connection.
+        // The server closed this idle connection.
       }
     }
   }

@@ -27,14 +27,14 @@ class InjectedBugsIT {
   private static final int NODES = 3;
 
   /**
-   * The number of operations that must succeed in each phase of a scenario, which is enough to
-   * trigger the injected bug.
+   * The number of operations that must succeed in each phase of a fault-injection scenario. This
+   * many operations are enough to trigger the bug that the test injects into the server.
    */
   private static final int OPERATIONS = 200;
 
   /**
-   * The number of operations that must succeed in a scenario without faults. It is higher because
-   * such a scenario has only one phase.
+   * The number of operations that must succeed in a scenario without faults. Such a scenario has
+   * only one phase, so it needs more operations per phase to trigger the injected bug.
    */
   private static final int UNDISTURBED_OPERATIONS = 600;
 
@@ -125,8 +125,9 @@ class InjectedBugsIT {
   }
 
   /**
-   * Runs the workloads on one cluster and checks that each reports at least one of the violation
-   * kinds that {@code kinds} lists for it.
+   * Runs workloads against servers that have the given bug, and asserts that the checkers detect
+   * it. {@code kinds} maps each workload's name to violation types, at least one of which must be
+   * reported.
    */
   private static void assertCaught(Bug bug, Map<String, Set<String>> kinds, String... nemeses)
       throws Exception {

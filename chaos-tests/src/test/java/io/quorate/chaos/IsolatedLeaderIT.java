@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 /** Partitions the leader from both followers while clients can still reach it. */
 class IsolatedLeaderIT {
   /**
-   * The timeout for calls to the isolated node. It is short so that a call that blocks is not
-   * mistaken for a prompt rejection.
+   * The timeout for calls to the partitioned leader. The timeout is short so that a call that
+   * hangs cannot be mistaken for a prompt rejection.
    */
   private static final Duration CALL_TIMEOUT = Duration.ofMillis(100);
 
@@ -44,8 +44,8 @@ class IsolatedLeaderIT {
 
     network.isolate(old, cluster.nodes());
     var partitionedAt = System.nanoTime();
-    // Reads fail from the start of the partition, because a majority must confirm each read after
-    // it arrives.
+    // Linearizable reads fail as soon as the partition starts, because the leader must confirm its
+    // leadership with a majority for each read.
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
     assertThrows(StatusRuntimeException.class, () -> old.direct().put("key", "lost", CALL_TIMEOUT));
     awaitRejection(
@@ -93,8 +93,9 @@ class IsolatedLeaderIT {
   }
 
   /**
-   * Waits until the call is rejected with outcome NOT_APPLIED, at most one election timeout after
-   * the partition. A call that times out does not count as a rejection.
+   * Waits until the partitioned leader rejects the call with the outcome {@code NOT_APPLIED}. This
+   * must happen within one election timeout of the partition. A call that times out does not count
+   * as a rejection.
    */
   private static void awaitRejection(
       Cluster cluster, String requestKind, long partitionedAt, Runnable call) {

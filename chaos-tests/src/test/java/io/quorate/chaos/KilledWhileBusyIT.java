@@ -15,7 +15,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Kills a node while it is flushing its state, or sending or receiving a full sync. */
+/**
+ * Kills a node while it is flushing its data to disk, or while it is sending or receiving a
+ * snapshot.
+ */
 @Tag(Tier.STORAGE)
 class KilledWhileBusyIT {
   private static final int KILLS = TestScale.of(3, 40);
@@ -54,8 +57,8 @@ class KilledWhileBusyIT {
   }
 
   /**
-   * Returns a fault that kills and restarts a random node after a random delay of up to a few flush
-   * intervals.
+   * Returns a fault that kills and restarts a random node. The kill is delayed by a random time,
+   * so that it can occur at any point in the node's periodic flush to disk.
    */
   private static Fault killRandomNode(SplittableRandom random) {
     return cluster -> {
@@ -114,9 +117,9 @@ class KilledWhileBusyIT {
   }
 
   /**
-   * Waits for the point at which this transfer should be interrupted and returns the node to kill.
-   * The cases rotate: the receiver mid-transfer, the likely sender mid-transfer, and the sender
-   * while it creates the checkpoint.
+   * Waits for the moment at which to interrupt a snapshot transfer, and returns the node to kill.
+   * Successive calls cycle through three cases: the receiver during the transfer, the likely
+   * sender during the transfer, and the sender while it creates the snapshot.
    */
   private static ClusterNode awaitKillPoint(
       Cluster cluster, ClusterNode receiver, int transfer, long requestsBefore) {

@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Throttles and then partitions a replica. Checks the state that the leader and the replica itself
- * report for it, and whether clients route reads to it.
+ * Limits a replica's bandwidth and then partitions the replica. Checks the replica's status as
+ * reported by the leader and by the replica itself, and whether clients still route reads to the
+ * replica.
  */
 @Tag(Tier.CONSENSUS)
 class LaggingReplicaIT {

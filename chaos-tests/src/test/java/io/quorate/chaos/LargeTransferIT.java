@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests a full sync to a new node when the state is much larger than the heap. */
+/** Tests sending a snapshot that is much larger than the JVM heap to a new node. */
 @Tag(Tier.STORAGE)
 class LargeTransferIT {
   private static final long STATE_BYTES = TestScale.of(64L << 20, 2L << 30);

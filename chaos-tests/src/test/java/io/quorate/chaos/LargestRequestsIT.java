@@ -57,8 +57,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Sends the largest request of every kind, against the most expensive stored data, to a node with a
- * 256 MiB heap: once alone, and then from 64 connections at once. The node must survive.
+ * Tests that a node with a 256 MiB heap survives the largest allowed request of every kind. The
+ * stored data is chosen to make the requests as expensive as possible. Each request is sent once
+ * on its own, and then from 64 connections concurrently.
  */
 @Tag(Tier.STORAGE)
 class LargestRequestsIT {
@@ -427,8 +428,8 @@ class LargestRequestsIT {
   }
 
   /**
-   * Sends a frame of requests on a gRPC stream, and returns "OK" or the error code of the last
-   * reply.
+   * Sends a batch of requests as one message on a gRPC stream, and returns "OK" or the error code
+   * of the last reply.
    */
   private String stream(int client, ClientFrame frame) throws Exception {
     var result = new CompletableFuture<String>();

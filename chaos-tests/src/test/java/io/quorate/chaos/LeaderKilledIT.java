@@ -72,8 +72,8 @@ class LeaderKilledIT {
   }
 
   /**
-   * Waits for the election record of the new leader. An interim leader that died or stepped down
-   * before it became ready leaves no record.
+   * Waits until the cluster's election history lists an election after the given term. A leader
+   * that dies or steps down before it can accept writes does not appear in that history.
    */
   private Election awaitElectionRecord(Cluster cluster, long afterTerm) {
     return Await.value(

@@ -22,10 +22,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a lock holder is notified through {@code LeaseKeepAlive.ended()} before another client
- * can acquire its lock. Each round changes the leader and then pauses the only node that the holder
- * uses, while another client waits for the locks. Both clients run in one process, so their
- * timestamps are comparable. Every second round of 100 leases starts after a minute without writes.
+ * Tests that a lock holder learns of its lease's expiration, through {@code
+ * LeaseKeepAlive.ended()}, before another client can acquire the lock.
+ *
+ * <p>Each round changes the leader and then pauses the only node that the holder is connected to,
+ * while another client waits for the locks. Both clients run in one process, so their timestamps
+ * are comparable. A round uses up to 100 leases, and the cluster is left idle for a minute before
+ * every second round.
  */
 @Tag(Tier.CONSENSUS)
 class LockHandoverIT {
@@ -84,8 +87,9 @@ class LockHandoverIT {
   }
 
   /**
-   * Acquires the locks and keeps their leases alive. The returned map receives the {@link
-   * System#nanoTime} at which the holder is notified of each lease's expiration.
+   * Acquires the locks and keeps their leases alive. When the holder learns that a lock's lease
+   * has expired, the current {@link System#nanoTime} is stored under that lock in the returned
+   * map.
    */
   private static Map<Bytes, Long> hold(QuorateClient holder, List<Bytes> locks) {
     var notifiedAt = new ConcurrentHashMap<Bytes, Long>();

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that nodes recover from the logs that power cuts, bad disks and manual repairs leave
- * behind.
+ * Tests that a node recovers when its Raft log has been damaged by a power cut, a bad disk or a
+ * manual repair.
  */
 @Tag(Tier.STORAGE)
 class LogRecoveryIT {

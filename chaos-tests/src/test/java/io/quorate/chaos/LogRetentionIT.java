@@ -41,8 +41,8 @@ class LogRetentionIT {
     offline.kill();
     long needed = cluster.status(cluster.leader()).raft().appliedIndex();
     write(cluster, SPARED_BYTES * 3 / 2);
-    // Every running node must retain the missing entries, since any of them may be the leader when
-    // the member returns.
+    // Every running node must retain the log entries that the stopped member lacks, because any of
+    // these nodes may be the leader when that member returns.
     cluster.nodes().stream()
         .filter(ClusterNode::isUp)
         .map(cluster::status)

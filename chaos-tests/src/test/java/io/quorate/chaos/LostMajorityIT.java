@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests the {@code recover} and {@code rollback} commands on a cluster in consensus mode. */
+/**
+ * Tests the {@code recover} and {@code rollback} commands on a Raft cluster that has lost a
+ * majority of its nodes.
+ */
 class LostMajorityIT {
   /** The tolerated difference between log timestamps and the test's clock. */
   private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
@@ -130,8 +133,8 @@ class LostMajorityIT {
   }
 
   /**
-   * Checks that {@code rollback show} lists each key once, although the key is in the rollback
-   * files of two nodes.
+   * Checks that {@code quorate rollback show}, which lists discarded writes, prints each key once
+   * even though two nodes have saved the same discarded write.
    */
   private void show() {
     assertEquals(

@@ -27,7 +27,7 @@ class MovedNodesIT {
     try {
       var moved = before.followers().getFirst();
       moved.terminate();
-      // The other nodes are not reconfigured and still have the old address.
+      // Only the moved node is reconfigured. The other nodes still know it by its old address.
       var after = builder(directory, number -> place(before.node(number), moved)).build();
       var returned = after.node(moved.name());
       try (after) {

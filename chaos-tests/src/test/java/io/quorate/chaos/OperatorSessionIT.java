@@ -5,8 +5,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates each known operator mistake once. {@code lab/operators} runs many such sessions in
- * different orders.
+ * Runs one session in which a simulated operator makes each known mistake once. The script {@code
+ * lab/operators} runs many such sessions, with the mistakes in different orders.
  */
 @Tag(Tier.CONSENSUS)
 class OperatorSessionIT {

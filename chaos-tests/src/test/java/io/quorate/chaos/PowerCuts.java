@@ -44,8 +44,8 @@ final class PowerCuts {
     var cuts = new PowerCuts(type);
     builder
         .set("raft.log_segment_size", "4MiB")
-        // Allow any error except a startup failure, because every write fails between the power
-        // cut and the kill.
+        // Allow any logged error except a startup failure. After the simulated power cut, every
+        // disk write fails until the test kills the node.
         .allowErrors("^(?!.*cannot start)")
         .beforeStart(cuts::mountDisks)
         .run(
@@ -69,9 +69,9 @@ final class PowerCuts {
 
   private void cutAfter(Cluster cluster, Event event) throws IOException {
     var identities = identities(cluster);
-    // Btrfs can lose the rename of a log segment that has not been fsynced since the file system's
-    // last commit. To provoke this, sync the file system now and start the load only after the
-    // event.
+    // Btrfs can lose the rename of a log segment if the segment has not been fsynced since the
+    // last Btrfs transaction commit. To provoke this, sync the file system now, and start the
+    // client writes only after the event that renames the segment.
     disks.forEach(LoopDisk::sync);
     var written = trigger(cluster, event);
     try (var load = BackgroundWriters.start(cluster.client(), WRITERS)) {
@@ -90,7 +90,8 @@ final class PowerCuts {
         assertTrue(cluster.client().kv().get(key).found(), key);
       }
       assertEquals(identities, identities(cluster));
-      // Check that no automatic repair ran, since a repair would hide a missing fsync.
+      // Check that no node had to repair its log during startup, because a repair would hide a
+      // missing fsync.
       for (var node : cluster.nodes()) {
         assertFalse(node.log().contains("whose rename was lost"), node + " lost a segment rename");
         assertFalse(node.log().contains("raising the stored term"), node + " forgot its term");

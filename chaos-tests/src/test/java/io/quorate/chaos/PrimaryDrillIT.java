@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the primary-replica drills through the command line against a local cluster of real
- * processes.
+ * Tests the primary-replica failure scenarios of {@code quorate drill} against a local cluster of
+ * real processes.
  */
 @Tag(Tier.PRIMARY)
 class PrimaryDrillIT {
@@ -77,8 +77,8 @@ class PrimaryDrillIT {
   void lostWritesOfAnAsyncPrimaryAreReportedAndReplayed() throws IOException {
     Privileged.require(
         "blocking replication traffic", FaultInjectionPrivileges.missingForNetworks());
-    // The drill refuses to start if replicas are considered disconnected or lagging, so raise the
-    // thresholds.
+    // `quorate drill` refuses to run if a replica is reported as disconnected or lagging, so raise
+    // the thresholds for both states.
     up(
         "async",
         "--set raft.election_timeout_min=2m",

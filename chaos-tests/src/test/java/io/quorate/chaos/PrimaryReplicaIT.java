@@ -25,16 +25,16 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which acknowledgments a write waits for in each replication mode, and what happens to it
- * while the replicas are unavailable.
+ * Tests which acknowledgments a write waits for in each replication mode, and what happens to
+ * writes while the replicas are unavailable.
  */
 class PrimaryReplicaIT {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The client timeout for a write that the primary must append to its log although no replica
-   * responds. The primary keeps accepting writes for one minimum election timeout after it loses
-   * its replicas.
+   * The client timeout for a write that the test sends just after the replicas become unavailable.
+   * The primary still appends such a write to its log, because it keeps accepting writes for one
+   * minimum election timeout after losing its replicas.
    */
   private static final Duration PENDING_WRITE_TIMEOUT = Duration.ofSeconds(3);
 
@@ -59,8 +59,8 @@ class PrimaryReplicaIT {
   }
 
   /**
-   * Returns whether a put is rejected before it is logged, with an error that names the unavailable
-   * replicas.
+   * Returns whether the primary rejects a put without appending it to the log, and names the
+   * unavailable replicas in the error.
    */
   private static boolean isWriteRejected(Kv kv) {
     var failure =
@@ -118,8 +118,8 @@ class PrimaryReplicaIT {
                   () -> isVisible(kv, "held"),
                   cluster::describe);
 
-              // Only the primary's log has the write, and after a restart the write must still
-              // wait for a replica.
+              // The write is only in the primary's log. Even after the primary restarts, the write
+              // must not be committed until a replica has stored it.
               cluster.node(1).kill();
               cluster.node(1).start();
               Await.until(
@@ -161,8 +161,8 @@ class PrimaryReplicaIT {
               cluster.node(1).start();
               cluster.node(2).wipe();
               cluster.node(2).start();
-              // The restarted primary must not accept writes yet, because it cannot rule out that
-              // the replica was promoted before it lost its disk.
+              // The restarted primary must not accept writes yet. As far as the primary knows, the
+              // wiped replica could have been promoted before losing its disk.
               cluster.node(1).awaitLogged("is waiting for replicas to confirm", Cluster.TIMEOUT);
               cluster
                   .client()
@@ -202,7 +202,7 @@ class PrimaryReplicaIT {
         .run(cluster -> assertNotEquals(List.of(), findConflictingObservations(cluster)));
   }
 
-  /** The values of the two keys as returned by a single read. */
+  /** The values of the two writers' keys, as returned by a single read. */
   private record Observation(long first, long second) {}
 
   /**

@@ -2,7 +2,10 @@ package io.quorate.chaos;
 
 import java.util.Optional;
 
-/** Fails a test whose prerequisites are missing. Skipping it would hide a gap in a green build. */
+/**
+ * Fails a test whose prerequisites, such as root privileges, are missing. Skipping the test
+ * instead would let the build pass without that coverage.
+ */
 final class Privileged {
   private Privileged() {}
 

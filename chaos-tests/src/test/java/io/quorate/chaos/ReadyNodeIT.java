@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that another node can be stopped safely as soon as a restarted node reports that it is
- * ready.
+ * Tests that once a restarted node reports that it is ready, an operator can stop a different node
+ * without making the cluster unavailable.
  */
 @Tag(Tier.CONSENSUS)
 class ReadyNodeIT {
   /**
-   * The time limit for the first write after the kill, which takes about 1 s on an idle machine.
+   * The time limit for the first successful write after a node is killed. That write takes about 1
+   * s on an idle machine.
    */
   private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(10);
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests that a restarted follower catches up by the cheapest safe method: log replication, a full
- * sync, or rejoining as a new peer.
+ * Tests that a restarted follower catches up by the cheapest safe method: replicating the log,
+ * receiving a snapshot, or rejoining as a new member.
  */
 class ReturningNodeIT {
   private static final int VALUE_BYTES = 32 << 10;

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Test;
 /** Tests a former primary that returns in various states after another node has been promoted. */
 @Tag(Tier.PRIMARY)
 class ReturningPrimaryIT {
-  /** The amount of data to write, chosen to exceed the nodes' log retention. */
+  /**
+   * The number of megabytes to write. This is more than the nodes retain in their logs, so a node
+   * that misses the writes needs a snapshot.
+   */
   private static final int MEGABYTES = 24;
 
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
@@ -109,8 +112,8 @@ class ReturningPrimaryIT {
 
   /**
    * Pauses the primary, promotes a replica, and then resumes the former primary while all other
-   * nodes are paused. Clients can reach only the former primary, and no peer can inform it of the
-   * new epoch.
+   * nodes are paused. Clients can then reach only the former primary, and no peer can tell it that
+   * it has been replaced.
    */
   private static void resumeReplacedPrimary(Cluster cluster, boolean async) {
     var former = cluster.leader();
@@ -227,8 +230,8 @@ class ReturningPrimaryIT {
   }
 
   /**
-   * With a write quorum of 3, any three of the five nodes together have every acknowledged write,
-   * and so does any majority that elects a leader.
+   * With a write quorum of 3, each acknowledged write is on at least one of any three of the five
+   * nodes. Any majority that elects a leader therefore has every acknowledged write.
    */
   @Test
   void toleratesTwoSimultaneousFailuresOutOfFive() throws Exception {
@@ -375,8 +378,8 @@ class ReturningPrimaryIT {
   }
 
   /**
-   * Waits until a dry run of the node's promotion succeeds. A dry run can fail while the node is
-   * starting or joining a new epoch.
+   * Waits until a dry run of promoting the node to primary succeeds. A dry run can fail while the
+   * node is starting or switching to a new primary.
    */
   private static void awaitPlan(Cluster cluster, ClusterNode node) {
     Await.until(

@@ -31,7 +31,10 @@ class S3BackupIT {
 
   @TempDir Path temp;
 
-  /** Writes enough incompressible data that a table file needs a multipart upload. */
+  /**
+   * Starts the cluster and writes enough incompressible data that backing up one SST file requires
+   * an S3 multipart upload.
+   */
   @BeforeAll
   static void start() {
     cluster = Cluster.named("s3-backup").nodes(1).start();
@@ -130,7 +133,10 @@ class S3BackupIT {
     assertTrue(result.err().contains(advice), result::toString);
   }
 
-  /** Returns a command line that ignores this machine's AWS profile and instance role. */
+  /**
+   * Returns a runner for {@code quorate} commands that ignore this machine's AWS profile and
+   * instance role.
+   */
   private CliRunner quorate(Map<String, String> variables) {
     var all = new HashMap<>(variables);
     all.putIfAbsent("AWS_EC2_METADATA_DISABLED", "true");

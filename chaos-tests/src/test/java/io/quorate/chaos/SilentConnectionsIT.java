@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 @Tag(Tier.CONSENSUS)
 class SilentConnectionsIT {
   /**
-   * The time limit for recovery. On an idle machine, a leader is available after about 3 s and all
-   * members after about 5 s.
+   * The time limit for the cluster to recover from the dead connections. On an idle machine, a
+   * leader is available after about 3 s, and all members are available after about 5 s.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests async mode with automatic failover, in which an unconditional put is tentative: it is
- * acknowledged once it is on the leader's disk, before it is committed.
+ * Tests async replication with automatic failover. In this mode, the leader acknowledges an
+ * unconditional put as soon as the put is on its own disk. Such a put is called tentative, because
+ * it is not committed yet.
  */
 @Tag(Tier.PRIMARY)
 class TentativePutsIT {
@@ -79,8 +80,8 @@ class TentativePutsIT {
     var conditional = inBackground(() -> other.put(Bytes.utf8("new"), Bytes.utf8("1"), absent));
     var majority =
         inBackground(() -> kv.withWriteConcern(WriteConcern.MAJORITY).put("majority", "1"));
-    // This raw gRPC call acts like a client that does not accept acknowledgments before commit, so
-    // the put times out.
+    // Unlike the regular client, this raw gRPC call does not opt in to being acknowledged before
+    // commit. The put cannot be committed, so it times out.
     assertThrows(
         RuntimeException.class, () -> leader.direct().put("old", "1", Duration.ofMillis(300)));
     assertFalse(CompletableFuture.anyOf(ownRead, otherRead, conditional, majority).isDone());
@@ -131,8 +132,8 @@ class TentativePutsIT {
     leader.kill();
     followers.forEach(ClusterNode::start);
 
-    // The reader's consistency token refers to a write that the new leader does not have, so the
-    // client must report the loss.
+    // This client has already read a write that the new leader does not have, so its next read
+    // must report that the write was lost.
     assertThrows(WriteLostException.class, () -> reader.kv().get("key"));
     assertThrows(WriteLostException.class, () -> writer.kv().put("key", "refused"));
     var session = reader.kv().withConsistency(Consistency.SESSION);

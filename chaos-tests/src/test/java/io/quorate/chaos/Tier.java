@@ -5,19 +5,34 @@ package io.quorate.chaos;
  * tag runs with {@code -Pintegration}. See docs/testing.md.
  */
 final class Tier {
-  /** Runs with {@code mvn verify}. Must not need root or any program besides the JDK. */
+  /**
+   * The tag of tests that run with {@code mvn verify}. These tests must not need root or any
+   * program besides the JDK.
+   */
   static final String SMOKE = "smoke";
 
-  /** Part of {@code -Pchaos}: elections, network faults, clocks and operator errors. */
+  /**
+   * The tag of tests of elections, network faults, clock skew and operator errors. They run with
+   * {@code -Pchaos}.
+   */
   static final String CONSENSUS = "consensus";
 
-  /** Part of {@code -Pchaos}: promotions and returning primaries. */
+  /**
+   * The tag of tests of promotions and of former primaries that rejoin. They run with {@code
+   * -Pchaos}.
+   */
   static final String PRIMARY = "primary";
 
-  /** Part of {@code -Pchaos}: power loss, disk faults, full syncs and memory limits. */
+  /**
+   * The tag of tests of power loss, disk faults, snapshot transfers and memory limits. They run
+   * with {@code -Pchaos}.
+   */
   static final String STORAGE = "storage";
 
-  /** Part of {@code -Pchaos}: workloads under every nemesis, and injected bugs. */
+  /**
+   * The tag of tests that run workloads under every nemesis or against injected bugs. They run
+   * with {@code -Pchaos}.
+   */
   static final String NEMESIS = "nemesis";
 
   private Tier() {}

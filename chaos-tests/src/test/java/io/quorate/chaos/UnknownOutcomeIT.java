@@ -25,7 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests that a write with an unknown outcome can be resolved, and that the resolution is final. */
+/**
+ * Tests that a client can ask the cluster whether a timed-out write was applied, and that the
+ * answer never changes afterward.
+ */
 class UnknownOutcomeIT {
   private static final int ROUNDS = TestScale.of(2, 10);
   private static final int WRITERS = 16;
@@ -37,7 +40,10 @@ class UnknownOutcomeIT {
    */
   private static final Duration BELOW_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
-  /** The session TTL. It must outlast a failover, because outcomes are resolved afterward. */
+  /**
+   * The TTL of the client session. The session must outlast a failover, because the test then uses
+   * it to ask whether timed-out writes were applied.
+   */
   private static final Duration SESSION_TTL = Duration.ofSeconds(10);
 
   @RegisterExtension
@@ -70,8 +76,8 @@ class UnknownOutcomeIT {
       List<UnknownWrite> unknown;
       try {
         unknown = writeDuringFault(shortTimeoutClient, round, leader::pause);
-        // Resolve half of the unknown outcomes on the new leader while the old leader is still
-        // paused, and the rest after the old leader resumes.
+        // Ask the new leader for the outcomes of half of the timed-out writes while the old leader
+        // is still paused. Ask about the rest after the old leader resumes.
         resolve(unknown.subList(0, unknown.size() / 2), resolved);
       } finally {
         leader.resume();
@@ -81,9 +87,9 @@ class UnknownOutcomeIT {
   }
 
   /**
-   * Writes from many threads, injects the fault midway, and returns the writes with unknown
-   * outcomes. Writes in flight at that point may have been applied. Later writes wait in the paused
-   * leader's socket buffer until it resumes.
+   * Writes from many threads, injects the fault midway, and returns the writes whose outcome is
+   * unknown. Writes that were in flight when the fault began may have been applied. Later writes
+   * wait in the paused leader's socket buffer until the leader resumes.
    */
   private static List<UnknownWrite> writeDuringFault(
       QuorateClient shortTimeoutClient, int round, Runnable injectFault) throws Exception {
@@ -149,7 +155,8 @@ class UnknownOutcomeIT {
   void resolveFailsAfterTheSessionExpires() {
     try (var idleClient = cluster.clientBuilder().build()) {
       var operation = idleClient.kv().put("silent", "1").write().operationId();
-      // Cluster time advances only with log entries, so another client must keep writing.
+      // Sessions expire by the timestamps in the log, which advance only when entries are
+      // appended. Another client must therefore keep writing.
       Await.until(
           "the session of an idle client expires",
           Cluster.TIMEOUT,

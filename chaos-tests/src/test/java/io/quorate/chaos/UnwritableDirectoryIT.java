@@ -110,7 +110,10 @@ class UnwritableDirectoryIT {
         "no node should have restarted");
   }
 
-  /** Injects the fault and returns the time from its removal to the first acknowledged write. */
+  /**
+   * Makes the test case's directory temporarily unwritable. Returns the time from making it
+   * writable again to the first acknowledged write.
+   */
   private static Duration firstWriteAfter(Cluster cluster, TestCase testCase) throws Exception {
     var leader = cluster.leader();
     var directories = new ArrayList<UnwritableDirectory>();
@@ -133,8 +136,8 @@ class UnwritableDirectoryIT {
   }
 
   /**
-   * Returns the nodes to affect: all nodes, the leader, or, in an election scenario, a follower
-   * whose vote is required.
+   * Returns the nodes whose directory the test case makes unwritable: all nodes, the leader, or a
+   * follower whose vote is needed in an election.
    */
   private static List<ClusterNode> victims(Cluster cluster, TestCase testCase) {
     return testCase.all()

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests whether clients can observe writes that are later lost with a primary. {@code
- * lab/vanished-writes} runs many more rounds.
+ * Tests whether a client can observe a write that is later lost when the primary fails. The script
+ * {@code lab/vanished-writes} runs many more rounds of the same test.
  */
 @Tag(Tier.PRIMARY)
 class VanishedWritesIT {
@@ -23,8 +23,9 @@ class VanishedWritesIT {
   }
 
   /**
-   * Async mode must lose observed writes. This control experiment shows that the same check in
-   * semi-sync mode would detect a loss.
+   * Async replication is expected to lose writes that clients have observed. This control
+   * experiment proves that the check can detect such a loss, so its passing in semi-sync mode is
+   * meaningful.
    */
   @Test
   void asyncLosesObservedWrites() throws Exception {

@@ -26,8 +26,8 @@ class WallClockJumpIT {
   private static final Duration TTL = Duration.ofMinutes(10);
 
   /**
-   * How far the log's timestamps must advance after each clock jump, so that a premature lease or
-   * session expiration has time to occur.
+   * How long to observe the cluster after each clock jump, measured by the timestamps of log
+   * entries. This gives a lease or session time to expire prematurely if there is a bug.
    */
   private static final long OBSERVATION_MS = 1_500;
 
@@ -74,8 +74,8 @@ class WallClockJumpIT {
     assertNothingExpires(cluster, state, "the clock jumped back");
   }
 
-  // Transfers leadership to the target explicitly, because the cluster may avoid choosing a node
-  // with a wrong clock.
+  // Transfers leadership to the given node by name, because the cluster might not choose a node
+  // with a wrong clock on its own.
   private void makeLeader(Cluster cluster, ClusterNode target) {
     Await.until(
         target + " is the leader",

@@ -9,13 +9,14 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a wiped node does not help elect a leader that lacks a write which the node
- * acknowledged before the wipe.
+ * Tests that a node that has lost its disk does not vote for a candidate with missing data. The
+ * candidate lacks a write that the wiped node had acknowledged, so electing it would lose that
+ * write.
  */
 class WipedVoterIT {
   /**
-   * How long to check that no leader is elected. This spans several election timeouts of the
-   * preset.
+   * How long the test verifies that no leader is elected. This period spans several election
+   * timeouts.
    */
   private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(8);
 
@@ -38,8 +39,8 @@ class WipedVoterIT {
     wiped.start();
     lagging.resume();
 
-    // One running node never received the write and the other has lost it, so neither may become
-    // the leader.
+    // Neither running node may become the leader, because one never received the acknowledged
+    // write and the other lost it when its disk was wiped.
     Await.during(
         "no leader without the acknowledged write",
         OBSERVATION_PERIOD,

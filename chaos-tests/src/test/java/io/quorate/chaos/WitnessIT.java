@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
  * documents.
  */
 class WitnessIT {
-  /** The amount of data to write, chosen to exceed the nodes' log retention. */
+  /**
+   * The number of megabytes to write. This is more than the nodes retain in their logs, so a node
+   * that misses the writes needs a snapshot.
+   */
   private static final int MEGABYTES = 24;
 
   private static final long MAX_WITNESS_BYTES = 2 << 20;
@@ -46,7 +49,7 @@ class WitnessIT {
               writeBeyondLogRetention(cluster);
               var witness = cluster.node(3);
               witness.start("node.role=witness");
-              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2)); // the first start is slower
+              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2)); // first startup is slower
               Await.until(
                   "the witness becomes a voter",
                   Cluster.TIMEOUT,

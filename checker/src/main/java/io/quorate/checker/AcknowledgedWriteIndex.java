@@ -33,8 +33,8 @@ final class AcknowledgedWriteIndex {
   }
 
   /**
-   * Returns a write that was acknowledged before {@code time} and that the read definitely did not
-   * observe, or null if there is none.
+   * Returns a write that the given read missed even though the write was acknowledged before
+   * {@code time}. Returns null if no such write can be proven to exist.
    */
   @Nullable Operation missedBy(Operation read, long time) {
     var low = 0;

@@ -142,8 +142,8 @@ public final class ChangeFeedChecker implements Checker {
   }
 
   /**
-   * Checks that an unfiltered feed delivers the positions of each log entry consecutively, starting
-   * at 0.
+   * Checks that an unfiltered change feed skips no change within a log entry. The changes of each
+   * entry must be numbered consecutively from 0.
    */
   private static void checkPositions(Map<Change, Delivery> delivered, CheckResult.Builder report) {
     @Nullable Delivery before = null;

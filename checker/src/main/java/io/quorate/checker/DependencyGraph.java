@@ -50,8 +50,8 @@ final class DependencyGraph {
   }
 
   /**
-   * Returns one cycle for each strongly connected component of the subgraph with the given edge
-   * kinds: a shortest cycle through the component's first node.
+   * Finds dependency cycles that use only the given kinds of edges. For each strongly connected
+   * component, returns a shortest cycle through the component's first node.
    */
   List<List<Integer>> cycles(EnumSet<Kind> kinds) {
     var component = components(kinds);

@@ -25,7 +25,10 @@ import java.util.Set;
  * if none exists, and unknown if the search exceeds its budget.
  */
 public final class LinearizabilityChecker implements Checker {
-  /** The default limit on search steps per key, which corresponds to a few seconds. */
+  /**
+   * The default limit on the steps of the linearization search for one key. This many steps take a
+   * few seconds.
+   */
   public static final long DEFAULT_BUDGET = 20_000_000;
 
   private final InitialState initial;
@@ -101,8 +104,8 @@ public final class LinearizabilityChecker implements Checker {
   }
 
   /**
-   * Looks for violations that are evident without searching for a linearization, because they can
-   * be explained more precisely.
+   * Looks for obvious violations, such as a read of a value that was never written. These checks
+   * run before the linearization search because they give more precise explanations.
    */
   private Optional<Violation> checkWithoutSearch(String key, List<Operation> operations) {
     var versions = new VersionConsistencyCheck(key, operations).violation();
@@ -155,9 +158,9 @@ public final class LinearizabilityChecker implements Checker {
   }
 
   /**
-   * Returns the register states from which to search for a linearization. If the initial state is
-   * unknown, the candidates are all states observed before the first write definitely took effect,
-   * plus one state that no operation observes.
+   * Returns the possible initial values of the register, encoded as integers. If the initial value
+   * is unknown, any value observed before the first write definitely took effect is a candidate.
+   * One extra candidate stands for a value that no operation observed.
    */
   private Set<Integer> initialStates(RegisterHistory register) {
     var states = new LinkedHashSet<Integer>();

@@ -63,7 +63,7 @@ final class LinearizationSearch {
   private int state;
   private int nextRank;
 
-  /** An exclusive upper bound on the indexes of the linearized operations. */
+  /** One more than the highest index of any operation that the search has linearized so far. */
   private int frontier;
 
   private int linearized;
@@ -72,8 +72,9 @@ final class LinearizationSearch {
   private final Set<Configuration> failed = new HashSet<>();
   private long memo;
 
-  // The search stack. Each entry holds a linearized operation (i if acknowledged, ~i if
-  // indeterminate) and the search state before it.
+  // The backtracking stack. Each entry holds a linearized operation and the search state before
+  // that operation. An acknowledged operation is stored as its index i, and an operation with an
+  // unknown outcome as ~i.
   private int depth;
   private int[] path = new int[64];
   private int[] stateBefore = new int[64];
@@ -88,7 +89,10 @@ final class LinearizationSearch {
   private int[] window = new int[64];
   private int windowSize;
 
-  /** The earliest completion time among the remaining operations. */
+  /**
+   * The earliest completion time among the operations that are not yet linearized. An operation
+   * invoked after this time cannot be linearized next.
+   */
   private long horizon;
 
   /**
@@ -187,8 +191,8 @@ final class LinearizationSearch {
   }
 
   /**
-   * Linearizes every read that matches the register's current state and that no remaining operation
-   * precedes in real time.
+   * Linearizes every read that returned the register's current value and whose real-time
+   * predecessors are all linearized.
    */
   private void linearizeReads() {
     var limit = Long.MAX_VALUE;
@@ -202,8 +206,8 @@ final class LinearizationSearch {
   }
 
   /**
-   * Collects the operations that may be linearized next: those that no remaining operation precedes
-   * in real time.
+   * Collects the operations that may be linearized next, which are those whose real-time
+   * predecessors are all linearized.
    */
   private void fillWindow() {
     windowSize = 0;
@@ -281,9 +285,9 @@ final class LinearizationSearch {
   }
 
   /**
-   * Returns whether a mutation with an unknown outcome can be linearized in the current state.
-   * Unlike in {@link #fits}, the mutation is not counted in {@code mustObserve}, the operations
-   * that still have to observe a state.
+   * Returns whether a write with an unknown outcome can be linearized next, given the register's
+   * current value. This check is separate from {@link #fits}, because such a write may never have
+   * happened and so is not counted in {@code mustObserve}.
    */
   private boolean fitsIndeterminate(int observes, int produces, int rank) {
     return (observes == RegisterHistory.NONE || observes == state)
@@ -496,9 +500,10 @@ final class LinearizationSearch {
   }
 
   /**
-   * Returns a remaining operation that still has to observe the register's current state, and so
-   * prevents the given mutation from overwriting that state permanently. Returns null if there is
-   * none, or if the mutation is not applicable anyway.
+   * Returns an operation that is not yet linearized and that read the register's current value, if
+   * the given write would permanently overwrite that value. Such an operation explains why the
+   * write cannot be linearized next. Returns null if there is none, or if the write is ruled out
+   * for another reason.
    */
   private @Nullable Operation observerBlockedBy(int mutation) {
     var observes = register.observes[mutation];

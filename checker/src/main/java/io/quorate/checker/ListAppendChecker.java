@@ -174,8 +174,8 @@ public final class ListAppendChecker implements Checker {
           var next = order.subList(length, length + 1);
           add(graph, reader, writers(read.key(), next, orders, numbers).get(0), Kind.RW);
         } else {
-          // An append that no read observed must come after all appends to that key that were
-          // observed.
+          // If no read observed an append, that append must be ordered after all observed appends
+          // to the same key.
           unobservedWriters
               .getOrDefault(read.key(), List.of())
               .forEach(later -> add(graph, reader, numbers.get(later), Kind.RW));
@@ -208,8 +208,8 @@ public final class ListAppendChecker implements Checker {
   }
 
   /**
-   * Returns the graph node of the transaction that appended each element, or null for an element
-   * without a known writer.
+   * Returns, for each list element, the dependency graph node of the transaction that appended the
+   * element. The node is null if that transaction is unknown.
    */
   private static List<@Nullable Integer> writers(
       String key,

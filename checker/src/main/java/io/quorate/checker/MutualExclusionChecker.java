@@ -26,10 +26,12 @@ public final class MutualExclusionChecker implements Checker {
    */
   private record Hold(Operation grant, long end) {
     /**
-     * Returns whether two clients definitely held the lock at the same time. The grant of {@code
-     * later} must not have completed before this one. If its lease had already expired when the
-     * response arrived, it may have ended before this interval began, so it conflicts only if it
-     * was requested during this interval.
+     * Returns whether two clients definitely held the lock at the same time. The lock in {@code
+     * later} must have been granted no earlier than this one.
+     *
+     * <p>The later lease may already have expired when its response arrived, and so may have ended
+     * before this interval began. In that case, there is a conflict only if the later lock was
+     * requested during this interval.
      */
     boolean conflictsWith(Hold later) {
       Operation other = later.grant;
@@ -95,7 +97,8 @@ public final class MutualExclusionChecker implements Checker {
               .mapToLong(Operation::invokedAt)
               .filter(time -> time >= grant.returnedAt())
               .min()
-              // Without a deadline or a release, the lock is not known to be held for any time.
+              // If the lock has no lease deadline and was never released, the history does not
+              // show how long it was held. Assume a duration of zero.
               .orElse(until == null ? grant.returnedAt() : Long.MAX_VALUE);
       holds.add(new Hold(grant, until == null ? released : Math.min(until, released)));
     }

@@ -9,11 +9,12 @@ record QuiescentPoints(RegisterHistory register) {
 
   /**
    * Returns an array that marks the first operation after each quiescent point (no acknowledged
-   * operation in flight) at which the register's state is uniquely determined.
+   * operation in flight) at which the register's value is certain.
    *
-   * <p>That requires two conditions. First, exactly one mutation since the previous quiescent point
-   * can be the last, or there was no mutation and the state was already determined. Second, no
-   * operation with an unknown outcome produces a state that is observed after the previous point.
+   * <p>The value is certain if two conditions hold. First, only one of the writes since the
+   * previous quiescent point could have been the last; if there were no writes, the value must
+   * already have been certain. Second, no value observed after the previous point could have come
+   * from a write with an unknown outcome.
    */
   boolean[] certain() {
     var done = register.acknowledged;
@@ -62,8 +63,8 @@ record QuiescentPoints(RegisterHistory register) {
   }
 
   /**
-   * Returns how many mutations in [begin, end) could be linearized last, because no other mutation
-   * in that range began after they completed.
+   * Returns how many of the writes in [begin, end) could have taken effect last. A write qualifies
+   * if no other write in the range began after it completed.
    */
   private int countPossiblyLast(int begin, int end) {
     var latest = Long.MIN_VALUE;

@@ -36,8 +36,8 @@ final class RegisterHistory {
   static final int ABSENT = 0;
 
   /**
-   * The placeholder for an operation that reads no register state, writes none, or has no position
-   * in the version order.
+   * A sentinel that means "not applicable": the operation reads no value, writes no value, or has
+   * no known position in the version order.
    */
   static final int NONE = -1;
 
@@ -50,8 +50,8 @@ final class RegisterHistory {
   final int[] produces;
 
   /**
-   * Each operation's zero-based position among the acknowledged writes in version order, or {@code
-   * NONE} if unconstrained.
+   * For each operation, its zero-based position when the acknowledged writes are sorted by
+   * version. The position is {@code NONE} if versions do not constrain the operation's order.
    */
   final int[] rank;
 
@@ -159,11 +159,11 @@ final class RegisterHistory {
   }
 
   /**
-   * Maps each version to the operation that wrote it.
+   * Maps each version of a key to the operation that wrote it.
    *
-   * @param orphans the versions that were read but never acknowledged to a writer
-   * @param complete whether all writes are accounted for, that is, every indeterminate write is
-   *     matched to an orphan
+   * @param orphans the versions that a read returned but that no acknowledged write created
+   * @param complete whether every write with an unknown outcome has been matched to one of those
+   * versions
    */
   private record VersionWriters(
       TreeMap<Version, Operation> byVersion,
@@ -325,7 +325,10 @@ final class RegisterHistory {
         encoder.count);
   }
 
-  /** Returns the value of each version that a conditional mutation replaced. */
+  /**
+   * Returns, for each version that a conditional write overwrote, the value that the key had at
+   * that version.
+   */
   private static Map<Version, Object> replacedValues(List<Operation> acknowledged) {
     var versions = new HashSet<Version>();
     for (var operation : acknowledged) {
@@ -362,8 +365,8 @@ final class RegisterHistory {
     abstract int expected(Operation cas);
 
     /**
-     * Returns the register state that a conditional write of the given expected version overwrote,
-     * or {@code NONE} if it is unknown.
+     * Returns the integer code of the register state that a conditional write overwrote, given the
+     * version that the write expected. Returns {@code NONE} if that state is unknown.
      */
     abstract int replaced(Version version);
 

@@ -4,11 +4,17 @@ import io.quorate.checker.history.Operation;
 import io.quorate.history.OperationKind;
 import java.util.List;
 
-/** Selects the operations of a key that the register checkers apply to. */
+/**
+ * Selects from a key's history the reads, writes, compare-and-sets and deletes, which the checkers
+ * treat as operations on a register.
+ */
 final class RegisterOperationFilter {
   private RegisterOperationFilter() {}
 
-  /** Returns the register operations, or an empty list if the key is a counter. */
+  /**
+   * Returns the reads, writes, compare-and-sets and deletes among a key's operations. Returns an
+   * empty list if the key is used as a counter, because counters have their own checker.
+   */
   static List<Operation> of(List<Operation> operations) {
     if (operations.stream().anyMatch(each -> each.f().equals(OperationKind.ADD))) {
       return List.of();

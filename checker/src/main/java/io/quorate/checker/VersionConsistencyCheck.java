@@ -12,8 +12,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the versions in the responses for one key, without a search. Each version must be written
- * once and identify one value, and a write with an expected version must create the next version.
+ * Checks that the versions that the store returned for one key are consistent, without searching
+ * for a linearization. Each version must be written only once and must always have the same value.
+ * A conditional write must create the version that follows the expected one.
  */
 record VersionConsistencyCheck(String key, List<Operation> operations) {
 
@@ -80,8 +81,8 @@ record VersionConsistencyCheck(String key, List<Operation> operations) {
   }
 
   /**
-   * Returns whether the write's version reveals the key's previous version. A successful delete has
-   * no such version.
+   * Returns whether the version in a write's response shows which version the key had before the
+   * write. The response to a successful delete does not.
    */
   private static boolean revealsPreviousVersion(Operation write) {
     return write.ok() ? write.mutates() && !isDelete(write) : write.outcome() == Outcome.FAIL;

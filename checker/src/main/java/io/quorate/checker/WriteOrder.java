@@ -7,10 +7,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines whether a read of one key is definitely older than another operation. Compares
- * versions if both operations have them, and otherwise the times of the writes that may have
- * produced the value. There are no false positives, but without versions there can be false
- * negatives: if a value was written twice, a read is attributed to the later write.
+ * Determines whether a read of one key definitely returned an older value than another operation
+ * wrote or read. If both operations have versions, the versions are compared. Otherwise, the
+ * comparison uses the times of the writes that may have produced the value.
+ *
+ * <p>There are no false positives. Without versions there can be false negatives, because a value
+ * that was written twice is attributed to the later write.
  */
 final class WriteOrder {
   private static final Object ABSENT = new Object();

@@ -26,8 +26,8 @@ final class BruteForce {
   }
 
   /**
-   * Returns whether the remaining operations can be linearized from a register that holds {@code
-   * value}. The register's version is {@code version}, or, if that is unknown, some version above
+   * Returns whether the remaining operations can be linearized, starting from a register that
+   * holds {@code value} at {@code version}. If the version is unknown, it may be any version above
    * {@code floor}.
    */
   private boolean canLinearize(@Nullable Object value, long version, long floor) {

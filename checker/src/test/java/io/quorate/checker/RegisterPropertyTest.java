@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the register checker on small random executions. Real executions must be accepted, and the
- * search must agree with {@link BruteForce}, except that the search treats indeterminate writes as
- * unconditional.
+ * Tests the linearizability checker on small random executions. The checker must accept every
+ * correct execution and must agree with {@link BruteForce}. One difference is allowed: the checker
+ * ignores the preconditions of writes whose outcome is unknown.
  */
 class RegisterPropertyTest {
   private static final int ROUNDS = 20_000;

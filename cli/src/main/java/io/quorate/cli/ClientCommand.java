@@ -30,14 +30,17 @@ public abstract class ClientCommand extends Subcommand {
     }
   }
 
-  /** Returns whether a call failed because none of the endpoints has ever responded. */
+  /**
+   * Returns whether a call failed because the client has never received a response from any of its
+   * configured endpoints.
+   */
   private boolean reachedNoNode(QuorateClient client, QuorateException e) {
     return (e.code() == ErrorCode.UNAVAILABLE || e.code() == ErrorCode.TIMEOUT)
         && e.outcome() == Outcome.NOT_APPLIED
         && e.node().isEmpty()
         && client.topology().nodes().isEmpty()
-        // Check that the error names one of the endpoints, because some commands contact a node
-        // given by another option instead.
+        // Check that the error message names one of the configured endpoints. Some commands
+        // contact a different node, whose address is a separate argument.
         && root().endpoints().stream().anyMatch(String.valueOf(e.getMessage())::contains);
   }
 }

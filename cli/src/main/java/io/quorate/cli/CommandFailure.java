@@ -45,7 +45,8 @@ public final class CommandFailure extends RuntimeException {
   }
 
   /**
-   * Returns a failure that the CLI detected itself.
+   * Returns a failure for a problem that the CLI detected itself, as opposed to an error returned
+   * by the cluster.
    *
    * @param code an uppercase error code, in the style of the protocol's error codes
    */
@@ -67,14 +68,17 @@ public final class CommandFailure extends RuntimeException {
     return of(exitCode(e), e);
   }
 
-  /** Converts an exception from server code that the CLI calls in-process. */
+  /** Converts an exception thrown by server code that the CLI runs in its own process. */
   static CommandFailure of(RequestException e) {
     var error = e.error();
     var code = error.getCode().name();
     return of(exitCode(code), code, error.getMessage());
   }
 
-  /** Converts the failure of a local cluster or a drill. */
+  /**
+   * Converts an error from managing a local cluster or from running a drill (a fault-injection
+   * test).
+   */
   static CommandFailure of(HarnessException e) {
     var message = e.getMessage();
     return switch (e.kind()) {
@@ -144,13 +148,17 @@ public final class CommandFailure extends RuntimeException {
 
   /**
    * Returns the exit code for a client exception. Exit codes 2, 3 and 5 guarantee that nothing was
-   * applied, so whether the write may have been applied takes precedence over the error code.
+   * applied. They are therefore never returned for a write that may have been applied, whatever
+   * its error code is.
    */
   private static int exitCode(QuorateException e) {
     return e.outcome() == Outcome.NOT_APPLIED ? exitCode(e.code().name()) : ExitCode.UNKNOWN;
   }
 
-  /** Maps the name of an error code, which the client and the protocol share, to an exit code. */
+  /**
+   * Maps the name of an error code to an exit code. The client library and the wire protocol use
+   * the same error code names.
+   */
   private static int exitCode(String errorCode) {
     return switch (errorCode) {
       case "INVALID_ARGUMENT", "TOO_LARGE" -> ExitCode.USAGE;
@@ -200,8 +208,8 @@ public final class CommandFailure extends RuntimeException {
   }
 
   /**
-   * Returns a copy of this failure with a prefix, such as a file position, before the message and
-   * an additional line of explanation after it.
+   * Returns a copy of this failure with more context. The prefix, such as a file position, is
+   * printed before the message, and the hint is printed on a line after the message.
    */
   public CommandFailure withContext(String prefix, String hint) {
     var lines = Stream.concat(explanation.stream(), Stream.of(hint)).toList();

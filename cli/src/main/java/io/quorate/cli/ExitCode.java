@@ -5,8 +5,8 @@ public final class ExitCode {
   public static final int OK = 0;
 
   /**
-   * The command failed or its result is negative, for example a failed precondition, a missing key
-   * or an internal error.
+   * The command failed or reported a negative result. Examples are a failed precondition, a
+   * missing key and an internal error.
    */
   public static final int FAILED = 1;
 
@@ -16,7 +16,9 @@ public final class ExitCode {
   /** The cluster is unhealthy or unreachable, and nothing was applied. */
   public static final int UNHEALTHY = 3;
 
-  /** The outcome is unknown, or a write was applied without the requested write concern. */
+  /**
+   * The outcome of a write is unknown, or the write was applied but its write concern was not met.
+   */
   public static final int UNKNOWN = 4;
 
   /**

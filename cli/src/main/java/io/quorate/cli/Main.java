@@ -25,7 +25,8 @@ public final class Main {
    * Runs one command line on the standard streams of this process and returns its {@link ExitCode}.
    */
   public static int runProcess(String... line) {
-    // The cheap check comes first, because initializing Subcommands is slow.
+    // Search the arguments for "server" first, so that other commands skip the slow initialization
+    // of the subcommand registry.
     var server = List.of(line).contains("server") && "server".equals(Subcommands.firstWord(line));
     if (!server) QuietLogging.install();
     return run(Terminal.ofProcess(), line);

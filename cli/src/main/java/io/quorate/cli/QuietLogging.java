@@ -4,12 +4,14 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Disables logging, and library features that only benefit long-running processes, for every
- * command except {@code server}. Commands print their own messages, connection events from gRPC and
- * Netty would be noise, and initializing a logging framework takes longer than many commands do.
+ * Disables logging for every command except {@code server}, along with library features that only
+ * benefit long-running processes. Commands print their own messages, so connection events logged
+ * by gRPC and Netty would only be noise. Initializing a logging framework also takes longer than
+ * many commands take to run.
  */
 final class QuietLogging {
-  // Loggers are weakly referenced, so this field keeps the configured level from being lost.
+  // java.util.logging holds loggers weakly. This strong reference keeps the logger and its
+  // configured level from being garbage collected.
   private static final Logger GRPC = Logger.getLogger("io.grpc");
 
   private static final String NETTY = "io.grpc.netty.shaded.io.netty.";

@@ -12,8 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The root command. Declares the global options, which every subcommand accepts before or after its
- * name.
+ * The root {@code quorate} command. It declares the global options, which may appear before or
+ * after the name of any subcommand.
  */
 @Command(
     name = "quorate",
@@ -42,8 +42,8 @@ public final class QuorateCommand extends CommandGroup {
 
   private final Terminal terminal;
 
-  // These options have no default values, because picocli would reset an inherited option that
-  // precedes the subcommand to its default.
+  // These options declare no default values. If they did, picocli would overwrite a value given
+  // before the subcommand name with the default when it parses the subcommand.
   @Option(
       names = {"-o", "--output"},
       scope = ScopeType.INHERIT,
@@ -147,8 +147,9 @@ public final class QuorateCommand extends CommandGroup {
   }
 
   /**
-   * Returns {@code words} prefixed with this command's {@code --output} and {@code --timeout}
-   * options, omitting any option that {@code words} already contains.
+   * Prepends this command's {@code --output} and {@code --timeout} options to a command line
+   * entered in {@code quorate shell}. An option that the command line already contains is not
+   * added.
    */
   List<String> withInheritedOptions(List<String> words) {
     var all = new ArrayList<String>();

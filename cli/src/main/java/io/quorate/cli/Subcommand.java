@@ -16,7 +16,10 @@ public abstract class Subcommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
   private @Nullable QuorateCommand root;
 
-  /** Sets the root command of a command that was created without picocli. */
+  /**
+   * Sets the root command, which holds the global options. This is needed only when {@link
+   * FastCommandParser} creates this command instead of picocli.
+   */
   final void setRoot(QuorateCommand rootCommand) {
     root = rootCommand;
   }

@@ -84,8 +84,9 @@ final class Subcommands {
   private Subcommands() {}
 
   /**
-   * Registers the command that the arguments name. If they name no known command, registers all
-   * commands so that they can be listed or suggested.
+   * Registers only the subcommand named in the arguments. If the arguments name no known
+   * subcommand, registers all subcommands, so that picocli can list them in the help or suggest a
+   * correction.
    */
   static void addTo(CommandLine root, String... args) {
     var word = firstWord(args);

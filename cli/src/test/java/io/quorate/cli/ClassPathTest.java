@@ -7,9 +7,9 @@ import java.net.URL;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that Quorate's patched Ratis class precedes the original on the class path. The test's
- * class path has the same order as the runnable jar's, because both follow Maven's dependency
- * order.
+ * Checks that the Apache Ratis class that Quorate patches appears on the class path before the
+ * original class. The result also holds for the runnable jar, because both class paths follow
+ * Maven's dependency order.
  */
 class ClassPathTest {
   @Test

@@ -86,7 +86,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
-  /** Returns this service as served by the given node. */
+  /** Returns a gRPC service definition that responds as the node with the given name. */
   ServerServiceDefinition servedBy(String node) {
     return ServerInterceptors.intercept(
         this,
@@ -114,27 +114,30 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   /**
-   * Sets the term that the cluster reports, in the protocol's encoding, which also contains the
-   * epoch.
+   * Sets the leader term that the fake cluster reports. The argument is in the wire format, which
+   * packs the epoch (the tenure of a primary) and the term into one number.
    */
   public synchronized void setTerm(long rawTerm) {
     term = rawTerm;
   }
 
   /**
-   * Makes the status report that writes are at risk without saying how many, as a leader does after
-   * a restore.
+   * Makes the cluster status report that an unknown number of acknowledged writes is not yet
+   * replicated. A real leader reports this after a restore.
    */
   public synchronized void reportUnknownRisk() {
     unknownRisk = true;
   }
 
-  /** Simulates asynchronous primary-replica mode without automatic failover. */
+  /**
+   * Simulates a cluster in primary-replica mode, with asynchronous replication and without
+   * automatic failover.
+   */
   public synchronized void appointPrimary() {
     appointedPrimary = true;
   }
 
-  /** Sets the region of n3. The other nodes have none. */
+  /** Sets the region of node n3. The other nodes have no region. */
   public synchronized void setRegion(String name) {
     region = name;
   }
@@ -145,16 +148,16 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   /**
-   * Simulates a node that has just rejoined: every other status response still reports it as
-   * unreachable.
+   * Simulates a node that has just rejoined the cluster. Status responses alternate between
+   * reporting the node as reachable and as unreachable.
    */
   public synchronized void flap(String node) {
     flapping = node;
   }
 
   /**
-   * Simulates a node that has just rejoined: the given number of ok-to-stop requests are rejected
-   * before one succeeds.
+   * Makes the next {@code times} ok-to-stop checks report that stopping a node is unsafe, as
+   * happens just after a node has rejoined the cluster.
    */
   public synchronized void rejectOkToStop(int times) {
     okToStopRejections = times;
@@ -278,7 +281,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     respond(reply, MembershipReply.newBuilder().setMessage(message).build());
   }
 
-  /** Promotes a replica. The promotion is lossy if the primary is unreachable. */
+  /** Promotes a replica. The promotion may lose writes if the old primary is unreachable. */
   @Override
   public synchronized void promoteReplica(
       PromotionRequest request, StreamObserver<PromotionReply> reply) {
@@ -338,7 +341,10 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
         Status.FAILED_PRECONDITION.withDescription(error.getMessage()).asException(trailers));
   }
 
-  /** Reports a scrub that found one key missing on n2. */
+  /**
+   * Returns a fixed result for a scrub (a comparison of the nodes' data), in which one key is
+   * missing on node n2.
+   */
   @Override
   public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
     if (request.getStart()) {

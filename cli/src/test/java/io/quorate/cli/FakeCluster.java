@@ -61,7 +61,10 @@ public final class FakeCluster implements AutoCloseable {
     return admin;
   }
 
-  /** Installs a function that returns the error for each request that should fail. */
+  /**
+   * Installs a function that injects failures. The function returns an error to fail a request, or
+   * empty to let the request proceed.
+   */
   public void failWith(Function<Request, Optional<Error>> injector) {
     failure = injector;
   }

@@ -22,7 +22,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/** The data of a {@link FakeCluster}: a single real engine, without replication or a log. */
+/**
+ * The data of a {@link FakeCluster}, kept in a single instance of the real storage engine without
+ * replication or a Raft log.
+ */
 final class FakeStore implements AutoCloseable {
   private final Path directory = createDirectory();
   private final Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);

@@ -75,7 +75,7 @@ public interface Admin {
    *
    * @param dataLoss whether to accept the possible loss of writes that are stored only on the
    *     missing members
-   * @return the new epoch and its leader
+   * @return the result, including the leader and the new epoch number
    * @throws UnsafeOperationException if a possible loss is not accepted, the reachable members have
    *     a leader, or the cluster has a single primary (use {@link Replication#promote} instead);
    *     nothing has changed
@@ -247,7 +247,7 @@ public interface Admin {
    * @param backup the backup to restore
    * @param progress a callback that receives each node's copy progress, by node name, several times
    *     per second. Nodes whose copy fails fetch the state from other members later.
-   * @return the new epoch and its leader
+   * @return the result, including the leader and the new epoch number
    * @throws UnsafeOperationException if fewer nodes than a write quorum have copied the backup;
    *     nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}

@@ -291,7 +291,7 @@ public interface AsyncKv {
   CompletableFuture<TransactionResult> transaction(Transaction transaction);
 
   /**
-   * Stores any number of values, in as many transactions as the limits require. This is the
+   * Stores any number of values, in as many transactions as the server's size limits require. This is the
    * asynchronous form of {@link Kv#putAll(Map)}.
    *
    * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
@@ -301,7 +301,7 @@ public interface AsyncKv {
   CompletableFuture<Optional<WriteInfo>> putAll(Map<Bytes, Bytes> entries);
 
   /**
-   * Reads any number of keys, in as many requests as the limits require. This is the asynchronous
+   * Reads any number of keys, in as many requests as the server's size limits require. This is the asynchronous
    * form of {@link Kv#getAll(List)}.
    *
    * @param keys the keys to read

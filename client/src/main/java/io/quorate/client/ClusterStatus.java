@@ -9,7 +9,7 @@ import java.util.Optional;
  * Describes the state of the cluster and its members. Immutable.
  *
  * @param cluster the configured name of the cluster
- * @param groupId the ID of the replication group
+ * @param groupId the ID of the cluster's Raft group
  * @param mode how the leader is selected
  * @param epoch the current epoch; a promotion, a mode change, a recovery or a restore starts a new
  *     one
@@ -44,7 +44,7 @@ public record ClusterStatus(
    * Creates an instance, copying the lists.
    *
    * @param cluster the configured name of the cluster
-   * @param groupId the ID of the replication group
+   * @param groupId the ID of the cluster's Raft group
    * @param mode how the leader is selected
    * @param epoch the current epoch
    * @param term the current Raft term

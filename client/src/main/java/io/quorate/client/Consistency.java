@@ -17,8 +17,8 @@ public sealed interface Consistency {
   Consistency LINEARIZABLE = new Plain("linearizable");
 
   /**
-   * Behaves like {@link #LINEARIZABLE}, except that a read relies on a leader lease, and so may be
-   * stale for up to one election timeout around a leader change or a process pause.
+   * Behaves like {@link #LINEARIZABLE}, except that reads rely on a leader lease. Around a leader
+   * change or a process pause, a read may therefore be stale for up to one election timeout.
    */
   Consistency LEASE = new Plain("lease");
 

@@ -9,8 +9,8 @@ import io.quorate.client.internal.ConsistencyTokenCodec;
  * data that is at least as fresh, even from another thread, process or programming language. The
  * components are exposed for diagnostics only.
  *
- * @param group the opaque ID of the replication group
- * @param epoch the epoch of the position
+ * @param group the opaque ID of the cluster's Raft group
+ * @param epoch the epoch (the tenure of a primary) of the position
  * @param term the Raft term of the position
  * @param index the log index of the position
  */

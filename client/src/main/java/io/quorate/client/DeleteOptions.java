@@ -18,7 +18,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * Returns a copy that deletes only if the key has not changed since it was read. Unlike {@link
    * #ifVersion}, this also detects a key that was deleted and created again.
    *
-   * @param current the key's record, as a read returned it
+   * @param current the key's record, as returned by an earlier read
    * @return the new options
    */
   public DeleteOptions ifUnchanged(KeyValue current) {

@@ -5,6 +5,6 @@ package io.quorate.client;
  * Immutable.
  *
  * @param deleted the total number of deleted keys
- * @param write the acknowledgment of the last chunk
+ * @param write the acknowledgment of the final delete request
  */
 public record DeleteRangeResult(long deleted, WriteInfo write) {}

@@ -83,13 +83,12 @@ public record Election(
       Optional<Duration> detected, Optional<Duration> elected, Optional<Duration> unavailable) {}
 
   /**
-   * Counts the counts of log entries that were in flight during the change during a leader change.
+   * Counts the log entries that were in flight during a leader change.
    * Immutable.
    *
-   * @param inherited the number of entries that the new leader inherited without knowing them to be
-   *     committed, and committed after its election; empty if they were not counted
+   * @param inherited the number of entries from earlier terms that the new leader had to commit after its election; empty if they were not counted
    * @param unknownOutcome the number of entries for which the previous leader reported an unknown
-   *     outcome to its callers; empty until it has reported them
+   *     outcome to its callers; empty until the previous leader has sent this count
    */
   public record InFlight(OptionalLong inherited, OptionalLong unknownOutcome) {}
 }

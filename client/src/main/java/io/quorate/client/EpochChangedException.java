@@ -1,8 +1,8 @@
 package io.quorate.client;
 
 /**
- * Indicates that a consistency token, or the client itself, predates a restore or a forced recovery
- * of the cluster.
+ * Indicates that the cluster has been restored from a backup or forcibly recovered since a
+ * consistency token was issued, or since the client connected.
  */
 public final class EpochChangedException extends QuorateException {
   private static final long serialVersionUID = 1;

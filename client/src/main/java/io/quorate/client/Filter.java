@@ -37,9 +37,10 @@ public final class Filter {
   }
 
   /**
-   * {@return the filter that matches every document} {@link DocumentCollection#deleteWhere} accepts
-   * this filter, but rejects one that matches everything only because its input was empty, such as
-   * {@code Filter.of(Map.of())}. The two filters are therefore not equal.
+   * {@return the filter that matches every document} Pass this filter to {@link
+   * DocumentCollection#deleteWhere} to delete all documents. To prevent accidents, that method
+   * rejects an empty filter such as {@code Filter.of(Map.of())}, which is therefore not equal to
+   * this one.
    */
   public static Filter all() {
     return ALL;
@@ -194,7 +195,8 @@ public final class Filter {
    * @return the filter
    */
   public Filter and(Filter other) {
-    // Preserve Filter.all(), which deleteWhere accepts, only if both operands are Filter.all().
+    // deleteWhere treats Filter.all() as an explicit request to delete everything. The conjunction
+    // keeps that meaning only if both operands are Filter.all().
     if (other.explicitAll) {
       return this;
     }
@@ -219,8 +221,8 @@ public final class Filter {
   }
 
   /**
-   * Returns this filter's operands for the given operator, so that a chain of the same operator
-   * stays one level deep.
+   * Returns this filter's operands if it already uses the given operator, and otherwise the filter
+   * itself. This keeps a chain such as {@code a.and(b).and(c)} flat instead of nested.
    */
   private List<?> operands(String operator) {
     return json.size() == 1 && json.get(operator) instanceof List<?> operands

@@ -326,10 +326,10 @@ public interface Kv {
    *
    * @param start the first key of the range, inclusive; must not be empty
    * @param end the end of the range, exclusive; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if either bound is empty, which is most likely a mistake; use
    *     {@link #deleteFrom} or {@link #deleteAll} for an unbounded range
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -341,9 +341,9 @@ public interface Kv {
    * #deleteRange(Bytes, Bytes)}.
    *
    * @param start the first key of the range, inclusive; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the start key is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -354,8 +354,8 @@ public interface Kv {
    * Deletes every key in the cluster. The keys are deleted in chunks, as by {@link
    * #deleteRange(Bytes, Bytes)}.
    *
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -368,9 +368,9 @@ public interface Kv {
    *
    * @param start the first key of the range, inclusive; must not be empty
    * @param end the end of the range, exclusive; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if either bound is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -384,9 +384,9 @@ public interface Kv {
    * #deleteRange(Bytes, Bytes)}.
    *
    * @param prefix the key prefix; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -401,9 +401,9 @@ public interface Kv {
    * #deleteRange(Bytes, Bytes)}.
    *
    * @param prefix the key prefix; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the last chunk
+   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if a chunk fails after others were deleted; the call is safe to
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
    *     retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
@@ -459,7 +459,7 @@ public interface Kv {
   TransactionResult transaction(Transaction transaction);
 
   /**
-   * Stores any number of values, in as many transactions as the limits require. The call is not
+   * Stores any number of values, in as many transactions as the server's size limits require. The call is not
    * atomic, and the timeout applies to each transaction.
    *
    * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
@@ -472,7 +472,7 @@ public interface Kv {
   Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries);
 
   /**
-   * Reads any number of keys, in as many requests as the limits require. Unlike {@link #multiGet},
+   * Reads any number of keys, in as many requests as the server's size limits require. Unlike {@link #multiGet},
    * this method may read from several snapshots. The timeout applies to each request.
    *
    * @param keys the keys to read

@@ -158,15 +158,15 @@ final class MetadataValues {
   }
 
   /**
-   * Returns the shortest decimal that identifies the float, so 0.1f becomes 0.1. {@link
-   * Float#toString(float)} is not used because its digits changed in JDK 19 (JDK-4511638), and all
-   * clients must agree.
+   * Converts a float to the double with the same shortest decimal representation, so 0.1f becomes
+   * 0.1. This method avoids {@link Float#toString(float)}, whose output changed in JDK 19
+   * (JDK-4511638), because clients on all JDKs must store the same value.
    */
   private static double widen(float number) {
     if (!Float.isFinite(number)) {
       return number;
     }
-    for (var digits = 1; ; digits++) { // Nine digits identify every float.
+    for (var digits = 1; ; digits++) { // Nine digits suffice for any float.
       var decimal = round(number, digits);
       if (Float.parseFloat(decimal.toString()) == number) {
         return decimal.doubleValue();

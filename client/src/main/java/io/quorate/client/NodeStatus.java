@@ -52,7 +52,7 @@ public record NodeStatus(
     return addresses.grpc();
   }
 
-  /** The role of a node in its replication group. */
+  /** The role of a node in the cluster. */
   public enum Role {
     /** The node is the leader, which is called the primary in primary-replica mode. */
     LEADER,
@@ -62,7 +62,7 @@ public record NodeStatus(
     CANDIDATE,
     /** The node replicates the leader's log but does not vote. */
     LEARNER,
-    /** The node votes and stores the log, but has no data. */
+    /** The node votes and stores the log, but does not store keys or documents. */
     WITNESS,
     /** The node is unreachable or is not an active member. */
     NONE,
@@ -95,11 +95,11 @@ public record NodeStatus(
     RUNNING,
     /** The node responds to status requests, but the leader cannot reach it. */
     CUT_OFF,
-    /** The node is receiving a checkpoint, which is a full copy of another node's data. */
+    /** The node is receiving a snapshot, which is a full copy of another node's data. */
     SYNCING,
     /** The node's replication lag exceeds the configured threshold. */
     LAGGING,
-    /** The node has been drained and does not become the leader. */
+    /** The node has been drained for maintenance, so it avoids becoming the leader. */
     DRAINING,
     /** The node's disk is full or nearly full. */
     DISK_FULL,
@@ -207,10 +207,10 @@ public record NodeStatus(
    * @param logBytesSent the number of log bytes that the leader has sent to the node since the
    *     leader started; empty if unknown
    * @param logBytesReceived the number of log bytes that the node has appended since it started
-   * @param checkpointBytesReceived the number of checkpoint bytes that the node has received since
+   * @param checkpointBytesReceived the number of snapshot bytes that the node has received since
    *     it started
-   * @param fullSyncs the number of checkpoint transfers completed since the node started
-   * @param lastCheckpointBytes the size of the last checkpoint that the node received; empty if it
+   * @param fullSyncs the number of snapshot transfers completed since the node started
+   * @param lastCheckpointBytes the size of the last snapshot that the node received; empty if it
    *     has received none since it started
    */
   public record Traffic(

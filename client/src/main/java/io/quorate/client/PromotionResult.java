@@ -4,8 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Reports a completed or planned change of epoch: a promotion, a mode change, a recovery or a
- * restore. Immutable.
+ * Reports the result or the dry-run plan of a promotion, a replication mode change, a recovery or a restore. Immutable.
  *
  * @param from the name of the previous primary
  * @param to the name of the new primary

@@ -36,7 +36,7 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
    * Returns a copy that writes only if the key has not changed since it was read. Unlike {@link
    * #ifVersion}, this also detects a key that was deleted and created again.
    *
-   * @param current the key's record, as a read returned it
+   * @param current the key's record, as returned by an earlier read
    * @return the new options
    * @throws IllegalArgumentException if these options require an absent key
    */

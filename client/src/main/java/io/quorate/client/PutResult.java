@@ -36,8 +36,7 @@ public record PutResult(
   /**
    * {@return the key's new version}
    *
-   * @throws IllegalStateException if the put is tentative (acknowledged before commit), so the
-   *     value is not known yet
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged before it was committed
    */
   @Override
   public long version() {
@@ -47,8 +46,7 @@ public record PutResult(
   /**
    * {@return the index of the log entry that created the key}
    *
-   * @throws IllegalStateException if the put is tentative (acknowledged before commit), so the
-   *     value is not known yet
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged before it was committed
    */
   @Override
   public long createIndex() {
@@ -56,9 +54,9 @@ public record PutResult(
   }
 
   /**
-   * Returns the value, or throws if the put was acknowledged before commit and the value is not
-   * known yet. Returning 0 would be unsafe, because a precondition interprets 0 as "absent" or
-   * "unconditional".
+   * Returns the given version or create index, or throws if it is not known yet because the put
+   * was acknowledged before it was committed. Returning 0 instead would be unsafe, because a
+   * precondition interprets 0 as "absent" or "unconditional".
    */
   private long requireCommitted(long value, String name) {
     if (tentative) {

@@ -10,9 +10,9 @@ public enum ReplayStatus {
   /** The cluster already has the rolled-back value, so there is nothing to write. */
   NOT_NEEDED,
   /**
-   * The record is skipped because the operation that wrote it got a final outcome after the
-   * rollback: a retry was applied or rejected, or {@link QuorateClient#resolve} reported it as not
-   * applied.
+   * The rolled-back write is not reapplied, because its client has since received a final outcome
+   * for it. Either the client retried the write, or {@link QuorateClient#resolve} reported the
+   * write as not applied.
    */
   SETTLED,
   /**
@@ -21,21 +21,22 @@ public enum ReplayStatus {
    */
   WRITTEN_SINCE,
   /**
-   * The record is skipped because its write was never committed. A promotion that lost no
-   * acknowledged writes discarded it.
+   * The rolled-back write is not reapplied, because it was never committed. It was discarded by a
+   * promotion that preserved all acknowledged writes.
    */
   UNCOMMITTED,
   /**
-   * The record is skipped because the key was attached to a lease, and the lease holder may no
+   * The rolled-back key is not restored, because it was attached to a lease whose holder may no
    * longer be running.
    */
   LEASED,
-  /** The collection of the document does not exist. */
+  /** The rolled-back document is not restored, because its collection does not exist. */
   NO_COLLECTION,
   /**
-   * The record is skipped because replaying it might be unsafe: it may have been deleted since, or
-   * its operation may have been retried or resolved. This happens, for example, when the change log
-   * no longer reaches back to the rollback.
+   * The rolled-back write is not reapplied, because the client cannot verify that doing so is
+   * safe. The record may have been deleted since, or the original writer may already have received
+   * a final outcome. This happens, for example, when the change log no longer reaches back to the
+   * rollback.
    */
   UNVERIFIED,
   /** The cluster rejected the write; {@link RolledBackRecord#error} has the reason. */

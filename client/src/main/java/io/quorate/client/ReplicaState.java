@@ -6,7 +6,10 @@ import java.util.Locale;
 public enum ReplicaState {
   /** The replica is connected and up to date, except for the most recent writes. */
   CONNECTED,
-  /** The replica is receiving a checkpoint, or has not caught up since it joined. */
+  /**
+   * The replica is receiving a snapshot of the primary's data, or has not caught up since it
+   * joined.
+   */
   SYNCING,
   /** The replica is connected, but lags by more than the configured threshold. */
   LAGGING,

@@ -90,7 +90,7 @@ public interface Replication {
   /**
    * Promotes the most up-to-date replica to primary, provided that no acknowledged write is lost.
    *
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost; nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
@@ -104,7 +104,7 @@ public interface Replication {
    * details.
    *
    * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted; nothing
    *     has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -119,7 +119,7 @@ public interface Replication {
    * #promote(String, DataLoss)} for details.
    *
    * @param node the name, ID or address of the replica
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost, or the replica is unreachable;
    *     nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -135,7 +135,7 @@ public interface Replication {
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
    * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted, or the
    *     replica is unreachable; nothing has changed
    * @throws AbortedException if the replica failed during the promotion; the message names the
@@ -153,7 +153,7 @@ public interface Replication {
    * @param enabled if true, the members elect the primary and replace it automatically when it
    *     fails. If false, the current leader remains the primary until {@link #promote} selects
    *     another.
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if the setting already has this value, or too few members are
    *     reachable; nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -166,7 +166,7 @@ public interface Replication {
    * #setMode(String, int, DataLoss)} for details.
    *
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -177,7 +177,7 @@ public interface Replication {
   /**
    * Changes the replication mode of the running cluster, with or without automatic failover.
    *
-   * <p>The change starts a new epoch, so writes pause as briefly as for a planned promotion. The
+   * <p>Writes pause briefly during the change, as they do during a planned promotion. The
    * mode survives restarts and promotions, and overrides {@code replication.mode} on every node.
    *
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
@@ -185,7 +185,7 @@ public interface Replication {
    *     keeps the current quorum if the mode is already sync, and otherwise means 1
    * @param dataLoss whether to proceed even though an unreachable replica may have been promoted in
    *     the meantime
-   * @return the new epoch and its primary
+   * @return the result, including the primary and the new epoch number
    * @throws InvalidArgumentException if the mode or the quorum is invalid
    * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
    *     cluster is in consensus mode; nothing has changed
@@ -202,9 +202,7 @@ public interface Replication {
   List<Rollback> rollbacks();
 
   /**
-   * Passes each key and document in a set of rolled-back writes to a consumer. A record is skipped
-   * if another reachable node has saved a later rolled-back write to that record from the same
-   * epoch.
+   * Passes each key and document in a set of rolled-back writes to a consumer. A record is skipped if another reachable node has saved a newer rolled-back value for it from the same epoch (the tenure of a primary).
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @param consumer the consumer of the records
@@ -230,7 +228,7 @@ public interface Replication {
   /**
    * Replays a rollback like {@link #replay(Rollback)}, and also writes the records that are {@link
    * ReplayStatus#UNVERIFIED}. This never overwrites a newer value, but it can undo a newer delete
-   * or apply an operation whose outcome was already decided.
+   * or reapply a write whose client has already received a final outcome.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @return the records that differ from the current state and were not written, each with the

@@ -9,9 +9,12 @@ package io.quorate.client;
  * @param bytesTotal the total number of bytes to copy; 0 if not yet known
  */
 public record ResyncStatus(State state, String message, long bytesReceived, long bytesTotal) {
-  /** Identifies the phase of a resync. */
+  /**
+   * Identifies the phase of a resync, which replaces a node's data with a full copy of the
+   * leader's data or of a backup.
+   */
   public enum State {
-    /** No resync has run since the node started. */
+    /** The node has not resynchronized its data since it started. */
     NONE,
     /** The copy is in progress. */
     RUNNING,

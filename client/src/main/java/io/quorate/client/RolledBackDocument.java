@@ -12,7 +12,7 @@ import java.util.Optional;
  *     a delete
  * @param current the document as the cluster has it now; empty if it does not exist
  * @param hasCollection whether the collection exists, which is required for a replay
- * @param status whether a replay writes the document, and if not, why
+ * @param status whether a replay restores the document, or the reason why it is skipped
  * @param error the reason why the cluster rejected the replayed write; empty unless the status is
  *     {@link ReplayStatus#FAILED}
  */

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param rolledBack the last rolled-back value; empty if the rolled-back write was a delete
  * @param current the key's current value in the cluster; empty if the key does not exist
  * @param leaseId the ID of the lease that the key was attached to, if any
- * @param status whether a replay writes the key, and if not, why
+ * @param status whether a replay restores the key, or the reason why it is skipped
  * @param error the reason why the cluster rejected the replayed write; empty unless the status is
  *     {@link ReplayStatus#FAILED}
  */

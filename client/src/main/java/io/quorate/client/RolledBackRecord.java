@@ -5,12 +5,15 @@ package io.quorate.client;
  * state. Immutable.
  */
 public sealed interface RolledBackRecord permits RolledBackKey, RolledBackDocument {
-  /** {@return whether a replay writes this record, and if not, why} */
+  /**
+   * {@return a status that says whether {@link Replication#replay(Rollback)} restores this record,
+   * or why it skips the record}
+   */
   ReplayStatus status();
 
   /**
-   * {@return the reason why the cluster rejected the replayed write} The string is empty unless the
-   * status is {@link ReplayStatus#FAILED}.
+   * {@return the reason why the cluster rejected the attempt to restore this record} The string is
+   * empty unless the status is {@link ReplayStatus#FAILED}.
    */
   String error();
 

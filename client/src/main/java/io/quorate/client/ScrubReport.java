@@ -27,11 +27,15 @@ public record ScrubReport(
     List<Difference> differences,
     boolean truncated,
     List<Node> nodes) {
-  /** States the result of a scrub, overall or for one node. */
+  /**
+   * The result of a scrub (a comparison of the data on all nodes), either overall or for one node.
+   */
   public enum Result {
-    /** No scrub has run since the leader's process started. */
+    /**
+     * No scrub (a comparison of the data on all nodes) has run since the leader's process started.
+     */
     NONE,
-    /** The scrub is in progress. */
+    /** The comparison of the nodes' data is in progress. */
     RUNNING,
     /** The nodes have identical data. */
     MATCH,

@@ -3,7 +3,10 @@ package io.quorate.client;
 import io.quorate.text.SpellingSuggestions;
 import java.util.Collection;
 
-/** Creates exceptions for unknown names, with a suggestion of the closest valid name. */
+/**
+ * Creates the exception for an unrecognized option name or value, with a "did you mean" suggestion
+ * of the closest valid name.
+ */
 final class UnknownNames {
   private UnknownNames() {}
 

@@ -7,7 +7,7 @@ import java.util.Locale;
  * Specifies the condition that a write must meet before it is acknowledged. Use the constants or
  * {@link #members(int)}. Immutable.
  *
- * <p>If a write is committed but does not meet its concern before the timeout, the call throws
+ * <p>If a write is committed but does not meet its write concern before the timeout, the call throws
  * {@link ConcernNotMetException}.
  *
  * @param kind the members that must store the write
@@ -19,15 +19,15 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /** Selects the members that must store a write before it is acknowledged. */
   public enum Kind {
     /**
-     * Waits for the write quorum of the cluster's mode: a majority in consensus mode, or the
-     * configured quorum in primary-replica mode.
+     * Waits for as many members as the cluster's replication mode requires: a majority in
+     * consensus mode, or the configured write quorum in primary-replica mode.
      */
     DEFAULT,
     /** Waits until a majority has stored the write and the leader has applied it. */
     MAJORITY,
     /**
-     * Waits until every voter and learner has fsynced the write. Witnesses, and learners that are
-     * waiting to become voters, do not count.
+     * Waits until every voter and learner has fsynced the write. This excludes witnesses (voters
+     * that store no data) and new members that are still catching up to become voters.
      */
     ALL,
     /** Waits until a given number of members, including the leader, have fsynced the write. */
@@ -38,13 +38,17 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
      */
     LOCAL,
     /**
-     * Behaves like {@link #DEFAULT}, except that a put is never {@linkplain PutResult#tentative
-     * tentative}, that is, acknowledged before it is committed.
+     * Behaves like {@link #DEFAULT}, but always waits until the write is committed. With the
+     * default, the leader may acknowledge a put {@linkplain PutResult#tentative before committing
+     * it} in async replication mode.
      */
     COMMITTED
   }
 
-  /** Waits for the write quorum of the cluster's mode; see {@link Kind#DEFAULT}. */
+  /**
+   * Waits for as many members as the cluster's replication mode requires; see {@link
+   * Kind#DEFAULT}.
+   */
   public static final WriteConcern DEFAULT = new WriteConcern(Kind.DEFAULT, 0, false);
 
   /** Waits for a majority of the members; see {@link Kind#MAJORITY}. */
@@ -53,7 +57,7 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /** Waits for all members; see {@link Kind#ALL}. */
   public static final WriteConcern ALL = new WriteConcern(Kind.ALL, 0, false);
 
-  /** Requires only the leader; see {@link Kind#LOCAL}. */
+  /** Requires only that the leader has stored the write; see {@link Kind#LOCAL}. */
   public static final WriteConcern LOCAL = new WriteConcern(Kind.LOCAL, 0, false);
 
   /** Waits until the write is committed; see {@link Kind#COMMITTED}. */
@@ -90,7 +94,10 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
     return new WriteConcern(Kind.MEMBERS, count, false);
   }
 
-  /** {@return a copy that also waits until the same members have applied the write} */
+  /**
+   * {@return a copy that waits until the required members have also applied the write, not just
+   * stored it}
+   */
   public WriteConcern withApplied() {
     return new WriteConcern(kind, members, true);
   }

@@ -85,7 +85,8 @@ class FailoverTest {
   }
 
   /**
-   * A leader that removes itself disappears from the client's topology before its response arrives.
+   * When a leader removes itself from the cluster, the client learns of the removal before it
+   * receives the response. The call must still complete.
    */
   @Test
   void completesACallWhoseNodeLeavesTheCluster() {
@@ -122,8 +123,9 @@ class FailoverTest {
   }
 
   /**
-   * Verifies that a topology update retries all waiting calls together, by checking that they
-   * arrive in one frame. Calls that waited out their backoff would arrive one by one.
+   * Verifies that learning of a new leader makes the client retry all waiting calls immediately, so
+   * that they arrive in one batch. If each call waited for its own backoff, they would arrive one
+   * by one.
    */
   @Test
   void topologyUpdateWakesAllWaitingCallsTogether() {

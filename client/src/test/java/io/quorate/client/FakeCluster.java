@@ -104,7 +104,7 @@ final class FakeCluster implements AutoCloseable {
   /** Whether nodes advertise addresses that the client cannot reach. */
   volatile boolean advertiseUnreachable;
 
-  /** The delay before a node sends its first frame on a new connection. */
+  /** The delay before a node sends its first message on a new gRPC stream. */
   volatile long firstFrameDelayMs;
 
   /** Whether puts are acknowledged before commit when the request allows it. */
@@ -147,14 +147,19 @@ final class FakeCluster implements AutoCloseable {
     return script.apply(node, request);
   }
 
-  /** Returns the session writes that were applied, in order and without duplicates. */
+  /**
+   * Returns the write requests that the cluster applied, in order and excluding deduplicated
+   * retries.
+   */
   List<WriteRequest> applied() {
     synchronized (keys) {
       return List.copyOf(applied);
     }
   }
 
-  /** Returns the session writes that all nodes received, grouped by node. */
+  /**
+   * Returns the write requests that the nodes received within client sessions, grouped by node.
+   */
   Stream<WriteRequest> received() {
     return nodes.stream()
         .flatMap(node -> node.received().stream())
@@ -182,7 +187,10 @@ final class FakeCluster implements AutoCloseable {
     elect(node(2));
   }
 
-  /** Marks the node as lagging or caught up. Only the leader reports the change. */
+  /**
+   * Marks the node as lagging or caught up. Only the leader pushes the updated topology to
+   * clients.
+   */
   void setLagging(FakeNode node, boolean isLagging) {
     if (isLagging) {
       lagging.add(node);
@@ -192,7 +200,7 @@ final class FakeCluster implements AutoCloseable {
     Objects.requireNonNull(leader).pushTopology();
   }
 
-  /** Adds a member to the topology that has no running node. */
+  /** Adds a member address to the topology without starting a node at that address. */
   void advertise(String address) {
     advertised.add(address);
     nodes.forEach(FakeNode::pushTopology);

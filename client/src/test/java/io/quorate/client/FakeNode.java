@@ -90,7 +90,7 @@ final class FakeNode {
     return largestFrame;
   }
 
-  /** Returns the number of requests in each frame received. */
+  /** Returns the size of each batch of requests that this node has received. */
   List<Integer> frames() {
     return List.copyOf(frames);
   }
@@ -122,7 +122,10 @@ final class FakeNode {
     frozen = true;
   }
 
-  /** Rejects streams with the given error, like a node that has not joined its group yet. */
+  /**
+   * Makes this node reject new gRPC streams with the given error, like a node that has not joined
+   * the cluster yet.
+   */
   void reject(Error error) {
     rejection = error;
     closeStreams();

@@ -50,8 +50,8 @@ class LeasesTest {
   }
 
   /**
-   * Verifies that lease renewals wait only for a majority. With a stronger write concern, one
-   * unavailable member would cause the loss of a lease that is being renewed on time.
+   * Verifies that lease renewals wait only for a majority of the members. With a stronger write
+   * concern, a single unavailable member would block the renewals and the lease would expire.
    */
   @Test
   void renewalsWaitOnlyForAMajority() {

@@ -51,7 +51,10 @@ class RecordHistoryTest {
     return Files.readAllLines(file());
   }
 
-  /** Runs the workload and returns its history, without the fields that vary between runs. */
+  /**
+   * Runs the workload and returns the recorded operation history, without the fields that vary
+   * between runs.
+   */
   private String record(Consumer<Kv> work) throws IOException {
     var lines = String.join("\n", record(HistoryRecording.to(file()), work)) + "\n";
     return VARYING.matcher(lines).replaceAll("");

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a SESSION read requires at least the highest log position seen in any earlier
- * response.
+ * Tests that a read with SESSION consistency asks the node for data that is at least as recent as
+ * any response that the client has already seen.
  */
 class SessionReadsTest {
   private final FakeCluster cluster = new FakeCluster(1);

@@ -55,8 +55,8 @@ class WriteOutcomeTest {
   }
 
   /**
-   * Scripts the cluster to handle the first session write with {@code first} and all later ones
-   * with {@code others}.
+   * Makes the fake cluster handle the first write request as {@code first} specifies, and all
+   * later write requests as {@code others} specifies.
    */
   private void script(Reaction first, Reaction others) {
     cluster.script(
@@ -128,8 +128,9 @@ class WriteOutcomeTest {
   }
 
   /**
-   * If the deadline passes while an attempt is in flight, the outcome is unknown, so the test
-   * repeats the call until the deadline falls between attempts.
+   * Verifies that a write is reported as not applied if every attempt was rejected. The client
+   * reports an unknown outcome if it times out in the middle of an attempt, so the test repeats
+   * the write until the timeout falls between two attempts.
    */
   @Test
   void writeRejectedOnEveryAttemptIsNotApplied() {

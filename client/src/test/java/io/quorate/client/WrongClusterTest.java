@@ -39,8 +39,8 @@ class WrongClusterTest {
     cluster.recreate("second group");
     try (var other = cluster.client().build()) {
       for (var i = 0; i < 9; i++) {
-        // The new cluster gives this client the same session ID that the first client had in the
-        // old cluster.
+        // Session IDs are unique only within a cluster. This second client gets the same session
+        // ID in the new cluster that the first client had in the old cluster.
         var unused = other.kv().put("k" + i, "v");
       }
       var startNanos = System.nanoTime();

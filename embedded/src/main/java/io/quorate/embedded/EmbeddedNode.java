@@ -106,8 +106,8 @@ public final class EmbeddedNode implements AutoCloseable {
   }
 
   /**
-   * {@return how far this node is behind the leader} If the node has lost contact with the leader,
-   * the lag is its own estimate.
+   * {@return how far this node is behind the leader} If this node has lost contact with the
+   * leader, the result is a local estimate.
    */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
@@ -125,9 +125,9 @@ public final class EmbeddedNode implements AutoCloseable {
   }
 
   /**
-   * Stops the node and its threads, and releases its ports. A leader first transfers leadership if
-   * another node can take it. A temporary data directory is deleted. Calling this method again has
-   * no effect.
+   * Stops the node and its threads, and releases its ports. If this node is the leader, it first
+   * transfers leadership to another eligible node, if there is one. If the data directory is
+   * temporary, it is deleted. Calling this method again has no effect.
    */
   @Override
   public void close() {

@@ -232,8 +232,8 @@ public final class EmbeddedNodeBuilder {
     effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
     if (!effective.containsKey("listen.base_port")) {
       effective.putAll(FreePorts.of(effective.getOrDefault(HOST, "127.0.0.1")));
-      // No existing cluster can know these newly chosen ports, so bootstrap without waiting to be
-      // contacted.
+      // A new node normally delays bootstrapping, in case an existing cluster contacts it. No
+      // cluster can know these newly chosen ports, so skip the delay.
       putDefault(effective, "membership.bootstrap_delay", "0s");
     }
     if (joinAddress != null) {
@@ -247,7 +247,10 @@ public final class EmbeddedNodeBuilder {
     return NodeConfig.load(null, Map.of(), effective);
   }
 
-  /** Sets a key unless the caller has set it under its current or former name. */
+  /**
+   * Sets a configuration key to a default value, unless the user has already set that key. A
+   * renamed key also counts as set if the user gave its former name.
+   */
   private static void putDefault(Map<String, String> settings, String key, String value) {
     if (!settings.containsKey(RenamedSettings.formerName(key))) {
       settings.putIfAbsent(key, value);

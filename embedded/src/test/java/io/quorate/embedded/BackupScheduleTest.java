@@ -39,7 +39,7 @@ class BackupScheduleTest {
           notified.countDown();
         });
     monitor.start();
-    // Simulate the lock file that a first, manual backup leaves in the repository.
+    // Create the lock file that an earlier manual backup would have left in the backup repository.
     Files.createFile(repository.resolve("LOCK"));
     try (var node =
         Quorate.embedded()

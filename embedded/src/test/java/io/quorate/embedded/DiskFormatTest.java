@@ -76,8 +76,8 @@ class DiskFormatTest {
       assertData(client);
       assertRollback(client);
 
-      // A scrub (a comparison of the members' data) needs a second member, which receives the
-      // old-format files in a checkpoint.
+      // Add a second node, because a scrub compares the data of at least two members. The new node
+      // receives the old-format files in a snapshot.
       try (var _ = Quorate.embedded().name("n2").join(node.address()).start()) {
         await()
             .atMost(TIMEOUT)

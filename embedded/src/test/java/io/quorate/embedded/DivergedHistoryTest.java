@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a starting node detects diverged histories, and that the procedure in
- * docs/guides/runbooks.md keeps the history that the operator chooses.
+ * Tests that a starting node detects a split brain, in which two primaries have accepted different
+ * writes. Also tests that the procedure in docs/guides/runbooks.md keeps the side that the
+ * operator chooses.
  */
 @Timeout(180)
 @Tag("integration")
@@ -53,8 +54,8 @@ class DivergedHistoryTest {
 
       nodes.start("n3");
       try (var client = nodes.client("n3").build()) {
-        // Force the promotion, because no replica is running to confirm that n3 is still the
-        // primary.
+        // The restarted n3 waits for a replica to confirm that it is still the primary. No replica
+        // is running, so force the promotion instead.
         client.replication().promote("n3", DataLoss.ACCEPT);
       }
       assertEquals(List.of("by/n3"), keys(nodes, "n3"));

@@ -76,7 +76,10 @@ class DocumentSafetyTest {
     return documents.describe().orElseThrow().documents();
   }
 
-  /** Posts the given JSON fields, in which single quotes stand for double quotes. */
+  /**
+   * Sends an HTTP POST request with the given JSON fields and checks the response status. For
+   * readability, {@code fields} uses single quotes in place of double quotes.
+   */
   private String post(int status, String call, String fields) {
     var body = "{'collection':'%s',%s}".formatted(documents.name(), fields).replace('\'', '"');
     return send(

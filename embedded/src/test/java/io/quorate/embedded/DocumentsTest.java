@@ -101,7 +101,8 @@ class DocumentsTest {
     var second = client.kv().transaction(first);
     assertFalse(second.succeeded());
     assertEquals(List.of(new OpResult.DeleteDocuments(1)), second.results());
-    // The vector has the wrong number of dimensions, so the key must not change either.
+    // The vector has the wrong number of dimensions, so the whole transaction must fail, including
+    // its key-value write.
     var broken =
         Transaction.when()
             .then(Op.put("count", "2"), Op.upsert(name, Document.of("b").withVector(1)));

@@ -131,7 +131,7 @@ class EmbeddedNodeTest {
     }
   }
 
-  /** Each node starts on free ports, so its address changes on the second start. */
+  /** Each node picks free ports at startup, so its address changes when it is restarted. */
   @Test
   void nodesKeepTheirRolesAfterAnAddressChange(@TempDir Path dataDir) {
     var first = Quorate.embedded().primary().dataDir(dataDir.resolve("p"));
@@ -166,9 +166,9 @@ class EmbeddedNodeTest {
   }
 
   /**
-   * Verifies that when both replicas are down, one can be replaced only after the other has
-   * returned or been removed. Until then, the primary cannot rule out that one of them was
-   * promoted.
+   * Verifies that when both replicas are down, replacing one of them requires the other to return
+   * or be removed first. Until then, the primary cannot rule out that a replica was promoted in
+   * its place.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -337,7 +337,8 @@ class EmbeddedNodeTest {
               .name("n2")
               .dataDir(dataDir)
               .join(first.address())
-              // With two voters, the leader would have no quorum to remove the stopped n2.
+              // Add n2 as a learner. If n2 were the second voter, the leader would have no quorum
+              // to remove n2 after n2 stops.
               .set("node.role", "learner");
       second.start().close();
       first.client().admin().forceRemoveNode("n2");

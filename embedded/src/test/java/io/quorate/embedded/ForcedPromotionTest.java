@@ -44,12 +44,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Repeatedly stops the primary under load while it has writes that its successor lacks. The data
- * loss reported by the promotion and the contents of the rollback files are compared with the
- * acknowledgments that the writers received.
+ * Repeatedly stops the primary under load while it has writes that the next primary lacks. Each
+ * promotion reports the lost writes, and the former primary saves them in a rollback file. The
+ * test compares both with the acknowledgments that the writers received.
  *
- * <p>To stop replication to a replica, the test seals it, so that it stops accepting entries from
- * the primary. A promotion whose coordinator crashes leaves replicas in the same state.
+ * <p>To stop replication to a replica, the test seals the replica, which makes it stop accepting
+ * entries from the primary. Replicas are left in the same state if the node that coordinates a
+ * promotion crashes.
  */
 @Timeout(3600)
 @Tag("integration")
@@ -69,8 +70,8 @@ class ForcedPromotionTest {
   private String primary = "n1";
 
   /**
-   * A put or delete issued by the test workload. No key is put twice or deleted twice, and no key
-   * is put and deleted in the same promotion round.
+   * A put or delete issued by the test. Each key is put at most once and deleted at most once, and
+   * a promotion always occurs between the put and the delete.
    */
   private record Write(String operation, String key) {
     boolean isReflectedIn(Set<String> keys) {
@@ -84,8 +85,9 @@ class ForcedPromotionTest {
   }
 
   /**
-   * Stops a semi-sync primary and its up-to-date replica, and checks the report of lost writes. In
-   * every third round, that replica stays running, so the promotion does not need to be forced.
+   * Stops a semi-sync primary and its only up-to-date replica, and checks that promoting another
+   * replica reports the lost writes. In every third round, the up-to-date replica keeps running,
+   * so the promotion does not need to be forced.
    */
   @Test
   void reportsLostWritesAfterASemiSyncPrimaryAndItsInSyncReplicaFail() throws IOException {

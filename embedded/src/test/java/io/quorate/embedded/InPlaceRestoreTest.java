@@ -134,7 +134,7 @@ class InPlaceRestoreTest {
       awaitHealthy(client);
 
       assertEquals(backup.index(), client.admin().planRestore(point(later)));
-      // Restore a backup from the timeline that the first restore abandoned.
+      // Restore a newer backup, which contains writes that the first restore discarded.
       restore(client, later);
       await()
           .ignoreExceptionsInstanceOf(WriteLostException.class)
@@ -209,8 +209,8 @@ class InPlaceRestoreTest {
       var backup = backupBeforeTheLastWrite(client);
       var checkpoints = tempDir.resolve(leader.name()).resolve("checkpoints");
       DurableFiles.deleteTree(checkpoints);
-      // A file in place of the checkpoint directory prevents this node from sending its state to
-      // others.
+      // Create a file where the node would create its snapshot directory, so that the node cannot
+      // send snapshots to other nodes.
       Files.createFile(checkpoints);
       var restored =
           CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
@@ -304,8 +304,8 @@ class InPlaceRestoreTest {
   }
 
   /**
-   * Simulates a node that was killed after it installed the backup as its state but before it
-   * removed its old log, while the other nodes did not restore that backup.
+   * Simulates a node that was killed in the middle of a restore, after replacing its data with the
+   * backup but before deleting its old Raft log. The other nodes have not restored that backup.
    */
   @Test
   void doesNotReplayTheLogOntoABackupFromAnotherTimeline() throws Exception {
@@ -324,8 +324,8 @@ class InPlaceRestoreTest {
       nodes.remove(offline);
       stopWithTheStateOf(second, offline.name());
       client.replication().setAutoFailover(false);
-      // Each toggle starts a new epoch, which moves the cluster past the epoch of the offline
-      // node's simulated restore.
+      // Toggling automatic failover increments the cluster's epoch number. Advance the epoch
+      // beyond the one that the simulated restore gave to the stopped node.
       client.replication().setAutoFailover(true);
       var restarted = start(offline.name(), Quorate.embedded().join(others.getFirst().address()));
       awaitHealthy(client);

@@ -40,8 +40,8 @@ class OperatorMessagesTest {
       primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
       long before = 0;
       for (int round = 0; round < 2; round++) {
-        // Retry, because a replica that has just restarted its Raft group may not be able to reach
-        // its primary yet.
+        // Retry, because the replica may have just restarted its local Raft member and may not be
+        // able to reach the primary yet.
         soon()
             .ignoreException(UnavailableException.class)
             .untilAsserted(() -> admin.startResync(replica.name()));
@@ -58,8 +58,8 @@ class OperatorMessagesTest {
     var primary = Quorate.embedded().name("p").primary().start();
     try (primary;
         var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
-      // Retry, because both error messages checked here name the primary only after a log entry
-      // has recorded it.
+      // Retry until the identity of the primary has been recorded in the log. Only then do the two
+      // error messages checked below mention the primary.
       soon()
           .until(
               () -> assertThrows(UnsafeOperationException.class, primary::stepDown).toString(),

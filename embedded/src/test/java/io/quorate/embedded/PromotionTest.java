@@ -64,8 +64,8 @@ class PromotionTest {
   }
 
   /**
-   * Waits until {@code count} replicas are connected and have stored a write. The mode's write
-   * quorum takes effect once the group has two members.
+   * Waits until {@code count} replicas are connected and have stored a write. The primary does not
+   * enforce the replication mode's write quorum until its first replica has joined.
    */
   private void awaitReplicas(int count) {
     var client = nodes.getFirst().client();
@@ -334,7 +334,8 @@ class PromotionTest {
     awaitReplicas(1);
     admit("late", n2);
     await().until(() -> n1.clusterStatus().writeQuorum().orElseThrow().members() == 2);
-    // Replicating this write lets n2 learn that it is in the in-sync set.
+    // Write a key, because n2 learns that it is an in-sync replica only when it receives another
+    // log entry.
     n1.client().kv().put("key/0", "v0");
     n1.close();
     nodes.remove(n1);
@@ -388,7 +389,7 @@ class PromotionTest {
     return lastRange;
   }
 
-  /** Stops the node and leaves its data directory in the state that a kill would leave it in. */
+  /** Stops the node and makes its data directory look as if the process had crashed. */
   private void kill(EmbeddedNode node) throws IOException {
     var data = tempDir.resolve(node.name());
     var killed = tempDir.resolve("killed");

@@ -93,7 +93,10 @@ final class ReplicatedNodes implements AutoCloseable {
     awaitHealthy("n1");
   }
 
-  /** Waits until every replica is connected and in the in-sync set, with the full write quorum. */
+  /**
+   * Waits until every replica is connected and in sync, and the primary enforces the full
+   * configured write quorum.
+   */
   void awaitHealthy(String primary) {
     try (var client = client(primary).build()) {
       soon()
@@ -102,8 +105,8 @@ final class ReplicatedNodes implements AutoCloseable {
               replication -> replication.members() == replication.desiredMembers());
       soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
     }
-    // Also wait for any pending change to the in-sync set, because later writes are not appended
-    // to the log until that change commits.
+    // Also wait for any pending change to the set of in-sync replicas. The primary does not append
+    // new writes to its log until such a change has been committed.
     try (var channels = new NodeChannels()) {
       var node = ClusterGrpc.newBlockingStub(channels.to(address(primary)));
       soon()
@@ -113,7 +116,10 @@ final class ReplicatedNodes implements AutoCloseable {
     }
   }
 
-  /** Starts a node and blocks until it is serving, which requires a primary. */
+  /**
+   * Starts a node and blocks until it serves requests, which it can do only if the cluster has a
+   * primary.
+   */
   void start(String name) {
     var node = Quorate.embedded();
     settings.forEach(node::set);

@@ -131,8 +131,8 @@ class ReplicationModeTest {
       var tolerance = client.admin().status().health().failureTolerance();
 
       nodes().stop("n3");
-      // The leader has not detected the failure yet, so it normally logs this write and commits it
-      // on n1 and n2.
+      // The leader has not yet detected that n3 is down, so it usually still accepts this write
+      // and commits it on n1 and n2.
       var local = client.kv().withWriteConcern(WriteConcern.parse("local"));
       var failure =
           assertThrows(
@@ -149,8 +149,8 @@ class ReplicationModeTest {
         assertResponse(200, "1", get(name, "/kv/get/before"));
       }
 
-      // A replacement for n3 can join even while the earlier write, which still lacks its quorum,
-      // blocks the state machine.
+      // The earlier write still lacks its write quorum, which blocks the state machine. A
+      // replacement for n3 must be able to join nevertheless.
       DurableFiles.deleteTree(directory.resolve("n3"));
       nodes().set("replication.auto_failover", "true");
       nodes().start("n3");
@@ -160,10 +160,12 @@ class ReplicationModeTest {
         assertTrue(read.valueString().isPresent());
       }
       soon().until(() -> voters(client.admin().status()) == 3);
-      // Status lists the new voter before the membership change has committed.
+      // The cluster status lists the new voter before the membership change is committed, so wait
+      // for a write to be applied on all nodes.
       client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("joined", "1");
 
-      // Acknowledged writes stay readable after a failover, and the mode can be relaxed.
+      // Acknowledged writes stay readable after a failover, and the cluster can still switch to a
+      // weaker replication mode.
       nodes().stop("n1");
       assertEquals("1", client.kv().get("after").valueString().orElseThrow());
       assertResponse(200, "semi-sync", post("n2", "/replication/mode", "{\"mode\":\"semi-sync\"}"));
@@ -222,8 +224,8 @@ class ReplicationModeTest {
       nodes().stop("n1");
       assertContains(client.admin().status().health().reason().orElse(""), advice);
       soon().untilAsserted(() -> assertResponse(503, advice, post("n2", "/kv/set", PUT)));
-      // Retry until the error includes the advice, because a read whose last attempt reaches the
-      // deadline reports only a timeout.
+      // Retry until the error message suggests a remedy. If the read's last attempt reaches the
+      // deadline, the error reports only a timeout.
       soon().untilAsserted(() -> assertContains(get("n2", "/kv/get/k").body(), advice));
       soon().untilAsserted(() -> assertResponse(503, advice, get("n2", "/readyz")));
       assertResponse(409, advice, post("n2", "/replication/mode", "{\"mode\":\"async\"}"));

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a restarted primary does not serve until its replicas have confirmed that its epoch is
- * still current.
+ * Tests that a restarted primary does not serve requests until its replicas have confirmed that no
+ * other node was promoted while it was down.
  */
 @Timeout(120)
 @Tag("integration")
@@ -55,8 +55,8 @@ class RestartedPrimaryTest {
       try (var client = nodes.client("n2").build()) {
         assertEquals(Optional.of("new"), client.kv().get("key").valueString());
       }
-      // The hook runs once when n2's epoch is confirmed, and may run again because n1 has
-      // rejoined.
+      // The on_promotion hook runs once when n2 is confirmed as the primary, and may run again
+      // when n1 rejoins.
       soon().until(() -> !hooks().isEmpty());
       assertFalse(hooks().contains("n1"));
     }
@@ -124,9 +124,10 @@ class RestartedPrimaryTest {
   }
 
   /**
-   * Retries the call until its error names the replica that the primary is waiting for, and the
-   * command that overrides the wait. Every attempt must fail, but an attempt that reaches its
-   * deadline reports only a timeout.
+   * Retries a call to a restarted primary until the error explains why the primary is not serving.
+   * The error must name the replica that the primary is waiting for, and the command that
+   * overrides the wait. Retries are needed because an attempt that reaches its deadline reports
+   * only a timeout.
    */
   private static void awaitExplainedFailure(Executable call) {
     soon()

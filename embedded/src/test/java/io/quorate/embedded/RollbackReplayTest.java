@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests replay when several nodes rejoin with different prefixes of the same rolled-back writes.
+ * Tests reapplying writes that a forced promotion rolled back, when several nodes rejoin and each
+ * has saved a different prefix of those writes.
  */
 @Timeout(120)
 @Tag("integration")
@@ -80,7 +81,10 @@ class RollbackReplayTest {
     nodes.stop("n1");
   }
 
-  /** Replays the rollback of the given node and returns the keys that were skipped. */
+  /**
+   * Reapplies the rolled-back writes that the given node saved, and returns the keys of the writes
+   * that the cluster skipped.
+   */
   private static List<String> replay(QuorateClient client, String node) {
     var replication = client.replication();
     var rollback =

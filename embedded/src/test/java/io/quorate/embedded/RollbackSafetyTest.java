@@ -54,8 +54,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that replaying a rollback neither overwrites newer writes nor applies operations whose
- * outcome the cluster has already settled.
+ * Tests that reapplying rolled-back writes is safe. The replay must not overwrite newer writes. It
+ * also must not apply a write after the cluster has told a client that write's final outcome.
  */
 @Timeout(120)
 @Tag("integration")
@@ -200,8 +200,9 @@ class RollbackSafetyTest {
     assertEquals(List.of(WRITTEN_SINCE), statuses(replayAll(after)));
     assertEquals(Map.of("other", "lost", "session", "open"), keys(after));
 
-    // The old rollback file format does not say which operation wrote a record, so the replay
-    // cannot verify that record.
+    // A rollback file in the old format does not record operation IDs. The replay therefore cannot
+    // check whether a client was told that the write was not applied, and skips the write as
+    // unverified.
     var again = restore(after, backup);
     assertFalse(again.resolve(operation).applied());
     var skipped = again.replication().replay(rollback);
@@ -342,8 +343,8 @@ class RollbackSafetyTest {
   }
 
   /**
-   * Restores the backup in place and returns a new client, because the old client's next call would
-   * fail with a report of its lost writes.
+   * Restores the running cluster from the backup and returns a new client. The old client's next
+   * call would fail, because the restore discarded writes that it had seen.
    */
   private QuorateClient restore(QuorateClient client, RestorePoint backup) {
     var restored = client.admin().restore(backup, _ -> {});

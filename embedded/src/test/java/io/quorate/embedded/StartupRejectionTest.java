@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a node fails to start from a data directory that is unsafe to serve from. */
+/**
+ * Tests that a node refuses to start if serving from its data directory would be unsafe, for
+ * example because the directory is corrupt or was copied from another node.
+ */
 @Timeout(60)
 @Tag("integration")
 class StartupRejectionTest {
@@ -50,8 +53,9 @@ class StartupRejectionTest {
 
       var asReplica = startupError(node("copy").replicaOf(original));
       assertTrue(asReplica.contains("already running at " + original), asReplica);
-      // Started as a primary, the copy can learn the original node's address only from its data
-      // directory. This checks that the failed start above did not overwrite that address.
+      // Check that the failed startup above did not overwrite the original node's address in the
+      // copied data directory. A node that starts as a primary has no other source for that
+      // address.
       var asPrimary = startupError(node("copy").primary());
       assertTrue(asPrimary.contains("already running at " + original), asPrimary);
     }
@@ -76,8 +80,8 @@ class StartupRejectionTest {
           .until(
               () -> {
                 assertThrows(QuorateException.class, () -> kv.get("key"));
-                // Retry until the corruption is recorded, because a read can time out before it
-                // reaches the corrupt file.
+                // Retry until the node has created its corruption marker file, because a read can
+                // time out before it reaches the corrupt file.
                 return Files.exists(marker);
               });
     }

@@ -142,8 +142,9 @@ class TextSearchTest {
   }
 
   /**
-   * Verifies that a field is reindexed when the list ["New", "York"] becomes the string "New,
-   * York". Both print the same, but a phrase query matches only the string.
+   * Verifies that a field is reindexed when the list ["New", "York"] is replaced by the string
+   * "New, York". Both values look the same when printed, but a phrase query matches only the
+   * string.
    */
   @Test
   void reindexesAListThatIsReplacedByAString() {
@@ -158,8 +159,8 @@ class TextSearchTest {
   }
 
   /**
-   * Verifies that search works after the last document with a given field is gone. Lucene keeps
-   * listing such a field until its segment is merged.
+   * Verifies that search still works after the last document that has a given field is deleted.
+   * Lucene keeps listing such a field until the index segment is merged.
    */
   @Test
   void searchToleratesAFieldThatNoDocumentHasAnymore() {
@@ -172,8 +173,8 @@ class TextSearchTest {
   }
 
   /**
-   * Scores must be computed from the documents that exist at the time of the search, regardless of
-   * how far the index lags.
+   * Relevance scores must be computed from the documents that exist at the time of the search,
+   * even if the full-text index has not caught up with recent writes.
    */
   @Test
   void searchResultsMatchABruteForceModel() {

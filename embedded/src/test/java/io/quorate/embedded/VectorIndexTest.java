@@ -100,8 +100,8 @@ class VectorIndexTest {
   }
 
   /**
-   * Waits until the index has caught up. Uses no random numbers, so that the number of polls does
-   * not affect the test's later query vectors.
+   * Waits until the vector index has caught up with all writes. This method must not use the
+   * test's random generator, or the later query vectors would depend on how long the wait took.
    */
   private void awaitIndex() {
     var any = new float[DIMENSION];
@@ -298,8 +298,8 @@ class VectorIndexTest {
   }
 
   /**
-   * A known weakness of graph indexes is that many duplicate vectors make all other vectors
-   * unreachable.
+   * Verifies that many duplicate vectors do not reduce recall. In an HNSW graph, duplicates can
+   * make all other vectors unreachable.
    */
   @Test
   void duplicateVectorsDoNotReduceRecall() {

@@ -33,7 +33,7 @@ public record OperationCompletion(
   public static final OperationCompletion NONE =
       new OperationCompletion(null, null, null, null, null);
 
-  /** Creates the completion of an operation on a register. */
+  /** Creates the response metadata for a read or write of a single key (a register). */
   public OperationCompletion(
       @Nullable Version version,
       @Nullable String node,
@@ -72,7 +72,10 @@ public record OperationCompletion(
     return new OperationCompletion(null, node, null, null, null, null, null, null, index, scan);
   }
 
-  /** Returns a copy with the number of attempts. A single attempt is not recorded. */
+  /**
+   * Returns a copy that records how many times the request was sent. A count of 1 is omitted from
+   * the history.
+   */
   public OperationCompletion withAttempts(long count) {
     return count > 1
         ? new OperationCompletion(

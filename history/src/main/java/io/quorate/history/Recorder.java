@@ -159,8 +159,9 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Records the completion of an operation. Its Jepsen process ID can then be reused, unless the
-   * outcome is unknown or the completion did not fit in the queue.
+   * Records the completion of an operation and frees its Jepsen process ID for reuse. The ID is
+   * not reused if the outcome is unknown or the completion could not be queued, because the
+   * history then shows the operation as pending.
    */
   void complete(
       long process,
@@ -233,14 +234,15 @@ public final class Recorder implements AutoCloseable {
       writeDropMarkers(out);
     } catch (Throwable failure) {
       failed = true;
-      // The file is now truncated, so stop reporting further operations as recorded.
+      // The history file is incomplete after a write error, so treat all further operations as
+      // dropped.
       allKeysDropped.set(true);
     }
   }
 
   /**
-   * Returns the next queued line. Flushes before blocking, so that the file is complete whenever
-   * the recorder is idle.
+   * Returns the next line to write to the history file. If the queue is empty, flushes the file
+   * before blocking, so that the file is complete whenever the recorder is idle.
    */
   private String take(BufferedWriter out) throws IOException, InterruptedException {
     var line = lines.poll();

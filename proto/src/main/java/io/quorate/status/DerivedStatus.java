@@ -17,7 +17,10 @@ import java.util.function.ToLongFunction;
 public final class DerivedStatus {
   private DerivedStatus() {}
 
-  /** Sets the derived fields of a status whose other fields are complete, and returns it. */
+  /**
+   * Computes the health flag and the replication summary from the other fields of a cluster
+   * status, sets them, and returns the builder.
+   */
   public static ClusterStatus.Builder addTo(ClusterStatus.Builder status) {
     boolean allRunning =
         status.getNodesList().stream()
@@ -43,7 +46,7 @@ public final class DerivedStatus {
     status.getNodesList().stream()
         .filter(node -> node.getId().equals(status.getLeader()))
         .min(
-            Comparator.comparing(node -> !node.getReachable())) // a replaced node has the same name
+            Comparator.comparing(node -> !node.getReachable()))
         .ifPresent(
             leader ->
                 summary

@@ -9,14 +9,14 @@ package io.quorate.text;
  */
 public final class TermFormat {
   /**
-   * The number of Raft terms reserved for each epoch, so that different epochs never use the same
-   * term.
+   * The number of Raft terms reserved for each epoch (the tenure of a primary), so that different
+   * epochs never use the same term.
    */
   public static final long PER_EPOCH = 1_000_000_000_000L;
 
   /**
-   * The number of Raft terms that each epoch after the first can use, out of the {@link #PER_EPOCH}
-   * reserved for it.
+   * The size of the block of Raft terms that an epoch (the tenure of a primary) actually uses, out
+   * of the {@link #PER_EPOCH} reserved for its number. The first epoch is not limited to a block.
    */
   public static final long PER_RANGE = 1_000_000;
 
@@ -29,7 +29,10 @@ public final class TermFormat {
         : "epoch " + (1 + rawTerm / PER_EPOCH) + ", term " + rawTerm % PER_RANGE;
   }
 
-  /** Formats a term for a column headed TERM, where the first epoch needs only the number. */
+  /**
+   * Formats a Raft term for a table column headed TERM. Terms of the first epoch are shown as a
+   * plain number.
+   */
   public static String formatCell(long rawTerm) {
     return rawTerm < PER_EPOCH ? Long.toString(rawTerm) : format(rawTerm);
   }

@@ -11,16 +11,16 @@ public final class ChangeHeaders {
   private ChangeHeaders() {}
 
   /**
-   * Returns whether the change records an abandoned operation: one that a client resolved as not
-   * applied, so that it can never be applied later.
+   * Returns whether the change records that an operation was canceled. This happens when a client
+   * asks for the outcome of a timed-out write that has not been applied yet.
    */
   public static boolean isAbandonment(Change change) {
     return change.getSession().getKind().equals("abandoned");
   }
 
   /**
-   * Returns the header of a change. If the change abandons an operation, the header carries the ID
-   * of the abandoned operation.
+   * Returns the header of a change. If the change records the cancellation of a timed-out write,
+   * the header carries the operation ID of that write.
    */
   public static ChangeHeader of(Change change) {
     boolean abandons = isAbandonment(change);

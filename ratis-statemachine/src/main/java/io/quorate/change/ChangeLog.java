@@ -50,8 +50,8 @@ public final class ChangeLog {
   private static final int MAX_SEGMENT_RECORDS = 1024;
 
   /**
-   * The maximum number of change log segments trimmed per log entry. Trimming keeps up, because an
-   * entry adds at most two segments.
+   * The maximum number of old change log segments removed while one Raft entry is applied. This is
+   * enough to prevent a backlog, because an entry adds at most two segments.
    */
   private static final int MAX_TRIMMED_PER_ENTRY = 16;
 
@@ -91,7 +91,8 @@ public final class ChangeLog {
   private ChangeLog() {}
 
   /**
-   * Loads the change log for reading only. This skips the segment list, which only appending needs.
+   * Loads the change log for reading only. The list of segments is not loaded, because only
+   * writers need it.
    */
   static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
@@ -109,7 +110,10 @@ public final class ChangeLog {
     return log;
   }
 
-  /** Loads the counters and the segment list, so that changes can be appended. */
+  /**
+   * Loads the change log's sequence numbers and list of segments from the store, so that changes
+   * can be appended.
+   */
   public static ChangeLog open(StateReader state) {
     ChangeLog log = load(state);
     state.scanPrefix(
@@ -206,8 +210,9 @@ public final class ChangeLog {
   }
 
   /**
-   * Records the keys and documents that the current operation tried to delete, even if they did not
-   * exist. Call this after the operation's other changes. See {@link DeleteTargets}.
+   * Records the keys and documents that the current operation tried to delete, even if they did
+   * not exist. Call this method after recording the operation's other changes. {@link
+   * DeleteTargets} explains why these are recorded.
    */
   public void deleteTargets(List<WriteTarget> targets) {
     if (!targets.isEmpty()) {
@@ -225,9 +230,9 @@ public final class ChangeLog {
   }
 
   /**
-   * Appends the changes of the current operation. An operation that belongs to a session gets a
-   * record even if it changed nothing, because consumers of the change log need its result to avoid
-   * applying it again.
+   * Appends the changes of the current operation to the change log. An operation in a client
+   * session gets a record even if it changed nothing. Consumers of the change log need the
+   * operation's result to deduplicate retries.
    *
    * @param operation the position of the operation in its log entry
    * @param sessionId the ID of the operation's session, or 0 if it has none
@@ -271,9 +276,9 @@ public final class ChangeLog {
   }
 
   /**
-   * Prepares the change log for a new log entry. Closes the current segment if it has reached its
-   * maximum age: segments are trimmed whole, so adding new changes to it would keep the old ones
-   * too long.
+   * Prepares the change log for the next Raft entry, and closes the current segment if that
+   * segment has reached its maximum age. Retention removes only whole segments, so appending to an
+   * old segment would keep its changes for too long.
    */
   public void beginEntry(Batch batch, ChangeLimits limits) {
     if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / SEGMENTS_PER_LIMIT) {
@@ -291,8 +296,8 @@ public final class ChangeLog {
   }
 
   /**
-   * Writes the entry's changes, closes the open segment if it is full, trims the change log and
-   * stores the counters.
+   * Completes a Raft entry: adds its changes to the batch, closes the current segment if it is
+   * full, and removes the segments that exceed the retention limits.
    */
   public void endEntry(Batch batch, ChangeLimits limits) {
     if (!entryChanges.isEmpty()) {
@@ -325,9 +330,10 @@ public final class ChangeLog {
   }
 
   /**
-   * Removes all records, as if they had been trimmed.
+   * Removes all records from the change log. To readers, the records appear to have passed the
+   * retention limit.
    *
-   * @return the counter that will be assigned to the next record
+   * @return the sequence number that will be assigned to the next record
    */
   public long clear(Batch batch) {
     for (Segment segment : segments) {

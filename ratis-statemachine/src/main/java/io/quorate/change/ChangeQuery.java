@@ -36,7 +36,10 @@ public final class ChangeQuery {
     return read(state, counter, limit, byteBudget, Changes.parser(), Changes::getChangesList);
   }
 
-  /** Like {@link #from}, but decodes only the fields of {@link ChangeSummary}. */
+  /**
+   * Reads change log records like {@link #from}, but decodes only the fields that search indexes
+   * need, which are those of {@link ChangeSummary}.
+   */
   public static List<ChangeRecord> summaries(StateReader state, long counter, int limit) {
     return read(
         state,
@@ -75,8 +78,9 @@ public final class ChangeQuery {
     // Start at the first retained record to avoid iterating over trimmed data.
     long start = Math.max(counter, ChangeLog.load(state).first());
     if (limit > 0) {
-      // All changes of a log entry are stored under the counter of the last one, so the first key
-      // at or after `start` contains the change `start`.
+      // The changes of one Raft entry are stored together, keyed by the sequence number of the
+      // last change. The first key at or after `start` therefore holds the change numbered
+      // `start`.
       state.scan(
           ColumnFamily.CHANGE,
           Keyspace.change(start),
@@ -86,8 +90,9 @@ public final class ChangeQuery {
             List<Change> changes = parse(key, value.bytes(), parser, unpack);
             long first = Keyspace.changeCounter(key) - changes.size() + 1;
             if (!records.isEmpty() && first > records.getLast().counter() + 1) {
-              // A gap in the counters means that files of trimmed changes were deleted during the
-              // scan, not necessarily oldest first. Discard the records before the gap.
+              // A gap in the sequence numbers means that SST files with expired changes were
+              // deleted during the scan. Discard the records before the gap, so that the result is
+              // contiguous.
               records.clear();
               remainingBytes[0] = byteBudget;
             }

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Determines the keys and documents that an operation tried to delete, whether or not they existed.
- * The change log records them so that a replay of rolled-back writes does not restore a key that a
- * client has deleted since the rollback.
+ * Determines the keys and documents that an operation tried to delete, whether or not they
+ * existed. Writes that a failover rolled back can be replayed later. The change log records these
+ * delete attempts so that such a replay does not restore a key that a client has deleted in the
+ * meantime.
  */
 public final class DeleteTargets {
   private DeleteTargets() {}

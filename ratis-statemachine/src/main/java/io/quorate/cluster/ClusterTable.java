@@ -157,8 +157,8 @@ public final class ClusterTable {
   }
 
   /**
-   * Returns the in-sync set, or null if the group commits by majority and not in a primary-replica
-   * mode.
+   * Returns the in-sync replica set of a primary-replica cluster, or null if the cluster uses
+   * ordinary Raft majority commit.
    */
   public static @Nullable ReplicaSet replicas(StateReader state) {
     Bytes stored = state.get(ColumnFamily.CLUSTER, Keyspace.REPLICAS_KEY);

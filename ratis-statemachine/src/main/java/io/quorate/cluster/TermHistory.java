@@ -21,8 +21,8 @@ public final class TermHistory {
   static final int MAX_TERMS = 10_000;
 
   /**
-   * The number of terms reserved for each epoch. Because no term is used in two epochs, logs from
-   * different epochs can be distinguished by their terms alone.
+   * The number of Raft terms reserved for each epoch (the tenure of a primary). No term is used in
+   * two epochs, so the term of a log entry also identifies its epoch.
    */
   public static final long TERMS_PER_EPOCH = TermFormat.PER_EPOCH;
 
@@ -48,7 +48,9 @@ public final class TermHistory {
     return new TermHistory(starts);
   }
 
-  /** Returns the epoch that a term belongs to. Epochs start at 1. */
+  /**
+   * Returns the epoch (the tenure of a primary) that a Raft term belongs to. Epochs start at 1.
+   */
   public static long epochOf(long term) {
     return 1 + term / TERMS_PER_EPOCH;
   }
@@ -64,8 +66,8 @@ public final class TermHistory {
   public record Span(long firstTerm, long lastTerm, long lastIndex) {}
 
   /**
-   * Returns the range of log entries that each epoch contributed to the state, oldest first. The
-   * first range also covers the terms that this history no longer retains.
+   * Returns the range of applied log entries for each epoch (the tenure of a primary), oldest
+   * first. The first range also covers older terms that have been dropped from this history.
    */
   public List<Span> spans(TermIndex applied) {
     var spans = new ArrayList<Span>();
@@ -99,8 +101,8 @@ public final class TermHistory {
   }
 
   /**
-   * Returns the index of the last entry whose term is at most {@code term}, or {@code index} if
-   * that is lower.
+   * Returns the index of the last log entry whose Raft term is at most {@code term}. The result is
+   * capped at {@code index}.
    */
   public long lastIndexUpTo(long term, long index) {
     return starts.stream()
@@ -110,7 +112,10 @@ public final class TermHistory {
         .orElse(index);
   }
 
-  /** Adds to the batch the writes that turn the {@code stored} history into this one. */
+  /**
+   * Persists this term history by adding to the batch only its differences from the previously
+   * {@code stored} history.
+   */
   public void store(TermHistory stored, Batch batch) {
     if (this == stored) {
       return;
@@ -130,10 +135,11 @@ public final class TermHistory {
   }
 
   /**
-   * Returns whether the entry written at the given epoch, term and index may still be part of this
-   * log. Returns false only if the entry is known to have been lost. Returns true if that cannot be
-   * checked: the entry predates the oldest retained term, or its index has not been applied yet and
-   * no later term has begun.
+   * Returns false if the entry written at the given epoch, term and index is known to have been
+   * lost in a leader change, and true otherwise.
+   *
+   * <p>The result is also true in two cases that cannot be checked. Either the entry is older than
+   * the oldest retained term, or its index has not been applied yet and no later term has begun.
    *
    * @param appliedIndex the index of the last applied entry
    */

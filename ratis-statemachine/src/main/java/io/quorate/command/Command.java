@@ -22,8 +22,8 @@ public sealed interface Command {
   }
 
   /**
-   * Returns whether the command affects keys, documents, leases or sessions. A witness (a voter
-   * without data) skips such commands.
+   * Returns whether the command affects keys, documents, leases or sessions. A witness (a voting
+   * member that stores no user data) skips such commands.
    */
   default boolean isDataCommand() {
     return switch (this) {
@@ -34,8 +34,8 @@ public sealed interface Command {
   }
 
   /**
-   * Expires the leases whose deadline has passed as of the entry's time, and deletes at most {@code
-   * limit} of their keys.
+   * A command that expires the leases whose deadline is at or before the log entry's timestamp. It
+   * deletes at most {@code limit} of their keys.
    */
   record ExpireLeases(int limit) implements Command {}
 
@@ -53,10 +53,10 @@ public sealed interface Command {
    * Registers the name and addresses of a node.
    *
    * @param id the Raft peer ID
-   * @param intendedRole the intended role: "voter", "learner" or "witness" (a voter that stores the
-   *     log but no data)
-   * @param joining whether the node has been told which group to join but has not been added to it
-   *     yet
+   * @param intendedRole the intended role: "voter", "learner" or "witness" (a voter that stores
+   * the log but no data)
+   * @param joining whether the node has been assigned to the cluster but is not yet in the Raft
+   * configuration
    */
   record RegisterNode(
       String id,

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
  * A condition of a transaction. For an absent key, the version, create index, modify index and
  * lease ID are 0, and any comparison of the value fails.
  *
- * @param collection the collection in which {@code key} is a document ID, or empty to compare a
- *     key; documents have neither a lease nor a value to compare
- * @param number the operand for a numeric target; for {@code EXISTS}, 0 or 1
- * @param value the operand for {@code VALUE}; null for all other targets
+ * @param collection the name of a collection if {@code key} is a document ID, or empty if {@code
+ * key} is a plain key. Lease and value comparisons are not allowed for documents.
+ * @param number the operand if the target is numeric; 0 or 1 if the target is {@code EXISTS}
+ * @param value the operand if the target is {@code VALUE}, or null otherwise
  */
 public record Compare(
     String collection,

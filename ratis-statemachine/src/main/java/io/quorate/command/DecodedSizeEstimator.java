@@ -13,8 +13,8 @@ import java.io.IOException;
  */
 public final class DecodedSizeEstimator {
   /**
-   * The estimated heap per message or string, including the copy made by validation or JSON
-   * conversion.
+   * The estimated heap bytes for each decoded protobuf message or string, including the copy that
+   * is made when it is validated or converted to JSON.
    */
   public static final int OBJECT_BYTES = 96;
 

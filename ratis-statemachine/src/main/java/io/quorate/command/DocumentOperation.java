@@ -35,9 +35,9 @@ public sealed interface DocumentOperation extends Command.Operation {
   }
 
   /**
-   * Writes the documents atomically and in order. An ID may occur more than once unless there is a
-   * precondition. The versions and log indexes in the request are ignored, because the server
-   * assigns them.
+   * An operation that writes documents atomically and in order. A document ID may occur more than
+   * once unless there is a precondition. The versions and log indexes in the request are ignored,
+   * because the server assigns them.
    */
   record Put(String collection, List<Document> documents, Precondition precondition)
       implements DocumentOperation, KvOperation.Step {
@@ -100,8 +100,8 @@ public sealed interface DocumentOperation extends Command.Operation {
       boolean partial)
       implements DocumentOperation, KvOperation.Step {
     /**
-     * Creates an all-or-nothing delete, which is rejected if it exceeds the work limit of a log
-     * entry.
+     * Creates an all-or-nothing delete. The delete is rejected if it would read or write more data
+     * than one operation is allowed to.
      */
     public Delete(String collection, List<String> ids, Precondition precondition, Fields filter) {
       this(collection, ids, precondition, filter, false);

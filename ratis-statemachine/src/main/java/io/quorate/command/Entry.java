@@ -3,15 +3,17 @@ package io.quorate.command;
 import java.util.List;
 
 /**
- * A Raft log entry: commands from any number of clients, applied in order as one write batch.
+ * A Raft log entry. It contains commands from any number of clients, which are applied in order as
+ * one write batch.
  *
  * @param version the version of the entry's format and of the semantics of its commands, 1 to
- *     {@link #VERSION}
+ * {@link #VERSION}
  * @param timeMs the cluster time assigned by the leader, which never decreases within a log
  * @param wallMs the leader's wall-clock time, for display only
  * @param commands the commands, at most {@link Limits#ENTRY_COMMANDS}
- * @param tentative whether the leader may acknowledge plain puts before the entry is applied, in
- *     which case the work budget must not defer them
+ * @param tentative whether the leader may acknowledge unconditional puts before the entry is
+ * applied. Such puts are never postponed to a later entry, even if this entry exceeds its work
+ * limit.
  */
 public record Entry(
     int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative) {
@@ -23,8 +25,8 @@ public record Entry(
   public static final int VERSION = 7;
 
   /**
-   * The first entry version in which all results that an entry produces for a session are stored in
-   * one record.
+   * The first log entry format version that stores all of an entry's results for a client session
+   * in one record, instead of one record per operation.
    */
   public static final int RESULTS_PER_ENTRY = 2;
 
@@ -33,7 +35,10 @@ public record Entry(
    */
   public static final int EXPLICIT_SESSION_IDS = 3;
 
-  /** The first entry version that can define the in-sync set of a primary-replica group. */
+  /**
+   * The first log entry format version that can define the in-sync replica set of a
+   * primary-replica cluster.
+   */
   public static final int REPLICA_SETS = 4;
 
   /** The first entry version that supports collections and documents. */
@@ -43,8 +48,8 @@ public record Entry(
   public static final int TEXT_FIELDS = 6;
 
   /**
-   * The first entry version that limits how much work applying one entry may take (design record
-   * 035).
+   * The first log entry format version that limits the reads and writes that applying one entry
+   * may perform (design record 035).
    */
   public static final int BOUNDED_WORK = 7;
 
@@ -62,8 +67,9 @@ public record Entry(
   public static final int TEXT_ANALYZER_2 = 7;
 
   /**
-   * The first entry version of the releases that support changing the replication mode at run time.
-   * Such a member uses the mode recorded for the current epoch instead of its configured mode.
+   * The first log entry format version of the releases that can change the replication mode at run
+   * time. A node that supports this version uses the replication mode recorded for the current
+   * epoch, not the one in its configuration.
    */
   public static final int RECORDED_MODE = 7;
 
@@ -90,8 +96,9 @@ public record Entry(
   }
 
   /**
-   * Returns the part of this entry that a witness (a voter without data) applies: the commands for
-   * cluster membership and settings. Returns this entry if it has no other commands.
+   * Returns a copy of this entry with only the membership and settings commands, for a witness (a
+   * voter that stores no user data) to apply. Returns this entry itself if it contains only such
+   * commands.
    */
   public Entry withoutData() {
     List<ProposedCommand> clusterCommands =

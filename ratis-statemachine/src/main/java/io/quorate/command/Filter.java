@@ -37,8 +37,8 @@ public sealed interface Filter {
   }
 
   /**
-   * Returns comparisons that every matching document satisfies. They are necessary for a match but
-   * not always sufficient.
+   * Returns comparisons that every document matching this filter satisfies, for use in index
+   * lookups. A document that satisfies them may still fail the full filter.
    */
   List<Comparison> requiredComparisons();
 
@@ -179,9 +179,9 @@ public sealed interface Filter {
     }
 
     /**
-     * Returns whether any of a field's sorted values satisfies this range comparison, such as
-     * {@code $gt}. Values of the same type are adjacent, so it is enough to check the value next to
-     * the operand in sort order.
+     * Returns whether any of a field's values satisfies this range comparison, such as {@code
+     * $gt}. The values are sorted and grouped by type, so only the value nearest to the operand
+     * has to be checked.
      */
     private boolean anyInRange(List<Value> found) {
       Value bound = values.getFirst();

@@ -40,8 +40,8 @@ public sealed interface KvOperation extends Command.Operation {
     }
 
     /**
-     * Returns whether this put has no precondition and no lease and does not return the previous
-     * value, so that stored keys and leases cannot make it fail.
+     * Returns whether this is a simple put: it has no precondition, has no lease, and does not
+     * return the previous value. Such a put succeeds regardless of the stored keys and leases.
      */
     public boolean isPlain() {
       return precondition.isNone() && leaseId == 0 && !returnPrevious;

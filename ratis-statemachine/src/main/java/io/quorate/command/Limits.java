@@ -10,8 +10,9 @@ public final class Limits {
   public static final int VALUE_BYTES = 1024 * 1024;
 
   /**
-   * The maximum number of commands in a log entry. Derived lease and session IDs are computed as
-   * the log index times this limit plus the command's position in the entry.
+   * The maximum number of commands in a log entry. Server-generated lease and session IDs depend
+   * on this limit: an ID is {@code logIndex * ENTRY_COMMANDS + position}, where position is the
+   * command's position in the entry.
    */
   public static final int ENTRY_COMMANDS = 4096;
 
@@ -22,8 +23,8 @@ public final class Limits {
   public static final int TRANSACTION_BYTES = 2 * 1024 * 1024;
 
   /**
-   * The maximum number of keys deleted in one step by a range delete or when a lease or session is
-   * removed.
+   * The maximum number of keys that one command deletes, whether for a range delete or for
+   * removing a lease or session. Larger deletions are split across several commands.
    */
   public static final int KEYS_PER_CHUNK = 1000;
 
@@ -57,7 +58,9 @@ public final class Limits {
   /** The maximum number of field indexes per collection. */
   public static final int FIELD_INDEXES = 16;
 
-  /** The maximum number of text fields per collection. */
+  /**
+   * The maximum number of metadata fields per collection that can be indexed for full-text search.
+   */
   public static final int TEXT_FIELDS = 16;
 
   /** The maximum length of a full-text query, in characters. */

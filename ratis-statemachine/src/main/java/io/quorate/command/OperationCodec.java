@@ -76,9 +76,11 @@ public final class OperationCodec {
   }
 
   /**
-   * Returns whether decoding and re-encoding the message would reproduce it, so that it can be
-   * written to the log as received. Also returns false if that would be expensive to determine.
-   * Unknown fields from a newer client must never reach the log, because nodes of different
+   * Returns whether a client's protobuf message can be written to the Raft log as received,
+   * because decoding and re-encoding would not change it. Returns false if the check would be
+   * expensive.
+   *
+   * <p>Unknown fields from a newer client must never reach the log, because nodes of different
    * versions would interpret the entry differently.
    */
   public static boolean isCanonical(Operation wire) {

@@ -44,7 +44,7 @@ public record ReplicaSet(
     }
   }
 
-  /** Creates an in-sync set for the first epoch. */
+  /** Creates an in-sync replica set for epoch 1, the tenure of the cluster's first primary. */
   public ReplicaSet(
       String primary, Set<String> members, int rule, String mode, int syncQuorum, boolean forced) {
     this(primary, members, rule, mode, syncQuorum, forced, 1);
@@ -70,16 +70,16 @@ public record ReplicaSet(
   }
 
   /**
-   * Returns a copy with another replication mode and sync quorum, keeping the members and the write
-   * quorum.
+   * Returns a copy with a different replication mode and a different number of replicas for sync
+   * mode to wait for. The members and the current write quorum are unchanged.
    */
   public ReplicaSet withMode(String newMode, int newSyncQuorum) {
     return new ReplicaSet(primary, members, rule, newMode, newSyncQuorum, forced, epoch, elected);
   }
 
   /**
-   * Returns the write quorum that the replication mode calls for. The actual write quorum is lower
-   * while too few members are available.
+   * Returns the number of members that should store each write in the current replication mode.
+   * The actual write quorum may be lower while too few members are available.
    */
   public int desiredQuorum() {
     return desiredQuorum(mode, syncQuorum, rule);
@@ -100,14 +100,17 @@ public record ReplicaSet(
     };
   }
 
-  /** Returns whether the member is a voter. Without elections, the primary is the only voter. */
+  /**
+   * Returns whether the member is a Raft voter. If the primary is designated rather than elected,
+   * it is the only voter.
+   */
   public boolean hasVote(String member) {
     return elected ? members.contains(member) : primary.equals(member);
   }
 
   /**
-   * Returns whether the two sets are equal in every component except {@code forced}, which only
-   * records how members were removed.
+   * Returns whether the two replica sets are equal apart from the {@code forced} flag. That flag
+   * only records whether unreachable members were removed by force.
    */
   public boolean isEquivalentTo(ReplicaSet other) {
     return primary.equals(other.primary)

@@ -15,8 +15,8 @@ public sealed interface Result {
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
 
   /**
-   * The result of a range delete. {@code resume} is the first key of the next chunk, or empty if no
-   * keys remain.
+   * The result of a range delete. If keys remain in the range, {@code resume} is the key from
+   * which the next request should continue; otherwise it is empty.
    */
   record RangeDeleted(int deleted, boolean more, Bytes resume) implements Result {}
 
@@ -54,8 +54,8 @@ public sealed interface Result {
   }
 
   /**
-   * The result of deleting documents. {@code remaining} is the number of IDs at the end of the list
-   * that a partial delete did not process.
+   * The result of deleting documents. A large delete may stop early, in which case {@code
+   * remaining} is the number of unprocessed IDs at the end of the request's list.
    */
   record DocumentsDeleted(int deleted, int remaining) implements Result {
     public DocumentsDeleted(int deleted) {
@@ -70,8 +70,9 @@ public sealed interface Result {
    */
   record Rejected(Reason reason, String message, long currentVersion) implements Result {
     /**
-     * The result of a command that was skipped because its entry's work budget was used up. It had
-     * no effect and is not recorded in its session; the leader proposes it again.
+     * The result of a command that was skipped because earlier commands in the same log entry
+     * reached the entry's work limit. The command had no effect, and this result is not recorded
+     * for deduplication. The leader proposes the command again.
      */
     public static final Rejected DEFERRED =
         new Rejected(
@@ -83,8 +84,9 @@ public sealed interface Result {
   record Done() implements Result {}
 
   /**
-   * Returns whether the command changed nothing because a condition failed: either it was rejected,
-   * or it was a transaction whose compares failed and whose {@code otherwise} branch has no writes.
+   * Returns whether the command changed nothing because a condition failed. This is true for a
+   * rejected command. It is also true for a transaction whose comparisons failed and whose else
+   * branch has no writes.
    */
   default boolean isRejection() {
     return switch (this) {

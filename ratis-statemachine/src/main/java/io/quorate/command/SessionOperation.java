@@ -3,8 +3,9 @@ package io.quorate.command;
 /** A client operation on sessions. */
 public sealed interface SessionOperation extends Command.Operation {
   /**
-   * Opens a session. The session ID is derived from the command's log position if {@code sessionId}
-   * is 0 or the entry version is below {@link Entry#EXPLICIT_SESSION_IDS}.
+   * Opens a client session. If {@code sessionId} is 0, the ID is derived from the command's log
+   * position. Log entries older than version {@link Entry#EXPLICIT_SESSION_IDS} always derive the
+   * ID.
    */
   record Open(String client, long sessionId) implements SessionOperation {
     public Open {
@@ -28,8 +29,9 @@ public sealed interface SessionOperation extends Command.Operation {
   record Close(long sessionId) implements SessionOperation {}
 
   /**
-   * Determines the outcome of an earlier operation. Returns its result if it was applied; otherwise
-   * records a tombstone so that it can never be applied.
+   * A client's request for the outcome of an earlier operation, such as a write that timed out. If
+   * that operation was applied, its result is returned. Otherwise it is canceled: a tombstone
+   * prevents it from ever being applied.
    */
   record Resolve(long sessionId, long sequence) implements SessionOperation {
     public Resolve {

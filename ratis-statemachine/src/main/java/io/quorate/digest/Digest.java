@@ -80,9 +80,9 @@ public final class Digest {
   }
 
   /**
-   * Stores the digest root for the batch's log index, so that it can be compared with other nodes'
-   * roots at that index. Only the 16 most recent roots are retained. Must be called after {@link
-   * #update}.
+   * Stores the root hash of this node's data at the batch's log index, so that replicas can be
+   * compared at that index. Only the 16 most recent hashes are retained. Must be called after
+   * {@link #update}.
    */
   public void mark(Batch batch) {
     batch.put(ColumnFamily.META, Keyspace.digestMark(batch.index()), Bytes.wrap(root().bytes()));
@@ -92,7 +92,9 @@ public final class Digest {
     }
   }
 
-  /** Returns the recorded digest roots, oldest first. */
+  /**
+   * Returns the root hashes of the data that were recorded for comparing replicas, oldest first.
+   */
   public static List<DigestMark> marks(StateReader state) {
     var marks = new ArrayList<DigestMark>();
     state.scanPrefix(

@@ -33,7 +33,10 @@ public record DigestVerification(List<Integer> differingBuckets, List<DamagedKey
     return differingBuckets.isEmpty() && damagedKeys.isEmpty();
   }
 
-  /** Verifies the digest by scanning every record that it covers. */
+  /**
+   * Recomputes the digest (the hash of the node's data) by scanning all records, and compares it
+   * with the stored digest.
+   */
   public static DigestVerification of(StateReader state) {
     var hasher = new RecordHasher();
     var sums = new Hash128[Digest.BUCKETS];

@@ -63,7 +63,7 @@ public record DistinctVectors(
   }
 
   /**
-   * Returns the IDs of the first documents that have the vector with the given hash.
+   * Returns the IDs of the documents whose vector has the given hash, in ID order.
    *
    * @param limit the maximum number of IDs to return
    */

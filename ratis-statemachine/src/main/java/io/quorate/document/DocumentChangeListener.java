@@ -19,8 +19,8 @@ public interface DocumentChangeListener {
   void put(String collection, Document document, Hash128 oldVector, Hash128 newVector);
 
   /**
-   * Reports that a document was deleted. The argument describes its last version, without metadata
-   * and vector.
+   * Reports that a document was deleted. {@code document} describes the last version of the
+   * document, without its metadata and vector.
    */
   void deleted(String collection, Document document, Hash128 vector);
 

@@ -232,7 +232,10 @@ public final class DocumentQuery {
     return requested == 0 ? defaultLimit : requested;
   }
 
-  /** Returns the prefix of every page token of a query, which ties the token to that query. */
+  /**
+   * Returns a fingerprint of the query. Every page token starts with this fingerprint, so that a
+   * token cannot be used with a different query.
+   */
   private static ByteString fingerprint(StoredCollection collection, QueryDocuments request) {
     var order =
         QueryDocuments.newBuilder()

@@ -37,7 +37,8 @@ record DocumentRecord(
   private static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
 
   /**
-   * The metadata size up to which decoding needs so little heap that it is not worth estimating.
+   * The size of serialized metadata up to which heap usage is not estimated before decoding,
+   * because it is negligible.
    */
   private static final int SMALL_METADATA_BYTES = 8 << 10;
 
@@ -84,8 +85,8 @@ record DocumentRecord(
   }
 
   /**
-   * Decodes the document's metadata. The caller must release the result before reading the next
-   * document, because its memory is counted only as temporary.
+   * Decodes the document's metadata. The caller must not keep the result after reading the next
+   * document, because the request's memory limit accounts for only one decoded document at a time.
    */
   Fields fields(StateReader state) {
     if (metadata.size() > SMALL_METADATA_BYTES) {

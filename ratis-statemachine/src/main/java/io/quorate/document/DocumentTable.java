@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the collection and document writes of one log entry. Only used by the apply thread.
  *
- * <p>A document is created at version 1, and every put increments the version. See {@link
- * DeletedVersions} for the exception.
+ * <p>A document is created at version 1, and every put increments the version. A document that is
+ * deleted and recreated within one entry continues from its old version; see {@link
+ * DeletedVersions}.
  */
 public final class DocumentTable {
   private final Batch batch;
@@ -153,8 +154,8 @@ public final class DocumentTable {
   }
 
   /**
-   * Returns the first keys of a range with their record hashes, stopping at the limit or when the
-   * work budget is exhausted.
+   * Returns the first keys of a range with their record hashes. Stops after {@code limit} keys, or
+   * earlier if the operation reaches its limit on reads and writes.
    */
   private SortedMap<Bytes, Hash128> keys(
       ColumnFamily columnFamily, Bytes start, Bytes end, int limit) {
@@ -171,8 +172,9 @@ public final class DocumentTable {
   }
 
   /**
-   * Writes all documents. If the result is a rejection, the caller must roll the batch back. The
-   * work limit is checked only between documents, so a put of a single document never exceeds it.
+   * Writes all documents of a put. If the put is rejected, the caller must roll back the batch.
+   * The operation's work limit is checked only between documents, so a put of a single document is
+   * never rejected for exceeding that limit.
    */
   public Result put(DocumentOperation.Put put) {
     StoredCollection collection = StoredCollection.find(batch, put.collection());
@@ -211,8 +213,9 @@ public final class DocumentTable {
   }
 
   /**
-   * Returns a rejection, or null if all the documents satisfy the precondition. The documents are
-   * read one at a time and not kept in memory.
+   * Checks the put's precondition against each stored document. Returns a rejection if any
+   * document fails it, or null otherwise. The documents are read one at a time to limit memory
+   * use.
    */
   private @Nullable Result checkPrecondition(
       StoredCollection collection, List<String> ids, Precondition precondition) {

@@ -24,9 +24,9 @@ public sealed interface IndexedContent permits DistinctVectors, TextFields {
   long documents();
 
   /**
-   * Returns a label for this index's source data that is safe to use as a file name. The collection
-   * number alone is not enough, because a diverged history may use the same number for another
-   * collection.
+   * Returns a label that identifies the indexed collection and is safe to use as a file name. The
+   * collection number alone is not enough, because it may be reused for another collection after
+   * the log is rolled back.
    */
   String label();
 

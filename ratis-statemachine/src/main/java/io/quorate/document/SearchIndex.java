@@ -36,22 +36,24 @@ public interface SearchIndex {
       };
 
   /**
-   * Returns a snapshot of a collection's vector index that is usable with a given state.
+   * Returns a snapshot of a collection's vector index for searching the data as of a given change
+   * log position.
    *
-   * @param changes the total number of changes that the state has applied
+   * @param changes the change log position of the data, that is, the total number of changes
+   * applied
    * @return the snapshot, or null if none is usable and the search must compare all vectors
    */
   @Nullable VectorSnapshot vectorIndex(long collection, long changes);
 
   /**
-   * Returns a snapshot of a collection's full-text index that is usable with a state that has
-   * applied the given number of changes, or null if there is none.
+   * Returns a snapshot of a collection's full-text index for searching the data as of change log
+   * position {@code changes}. Returns null if no snapshot is usable at that position.
    */
   @Nullable TextSnapshot textIndex(long collection, long changes);
 
   /**
-   * Returns an empty full-text index. A search that uses it reads and indexes all documents in
-   * memory.
+   * Returns an empty full-text index, as a fallback for a collection whose index is not built yet.
+   * A search then builds a temporary in-memory index of all documents.
    */
   TextSnapshot emptyTextIndex();
 
@@ -63,7 +65,8 @@ public interface SearchIndex {
   /** A point-in-time snapshot of an index. Not thread-safe. */
   interface IndexSnapshot extends AutoCloseable {
     /**
-     * Returns the document changes that are known to be missing from this snapshot, oldest first.
+     * Returns the document updates that have been applied to the database but are not yet in this
+     * index snapshot, oldest first.
      */
     List<DocumentUpdate> pendingUpdates();
 

@@ -3,8 +3,8 @@ package io.quorate.document;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the search indexes that are usable with the state being searched. The caller must close
- * each returned index.
+ * Provides the vector and full-text indexes for a search of one database snapshot. The caller must
+ * close each returned index.
  */
 public interface SearchIndexSet {
   /**
@@ -16,13 +16,14 @@ public interface SearchIndexSet {
       String collection, long number);
 
   /**
-   * Returns the full-text index of a collection, or null if there is none or it is too far behind.
+   * Returns the full-text index of a collection. Returns null if the index does not exist or lags
+   * too far behind the data.
    */
   @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(String collection, long number);
 
   /**
-   * Returns an empty full-text index. A search that uses it indexes all documents in memory; see
-   * {@link SearchIndex#emptyTextIndex}.
+   * Returns an empty full-text index, as a fallback for a collection whose index is not built yet.
+   * A search then builds a temporary in-memory index of all documents.
    */
   SearchIndex.TextSnapshot emptyTextIndex();
 }

@@ -75,7 +75,10 @@ final class Similarity {
     return direction;
   }
 
-  /** Returns whether the vector is so short that its direction is only rounding noise. */
+  /**
+   * Returns whether the vector's magnitude is so close to zero that its direction is dominated by
+   * rounding errors.
+   */
   static boolean isNearlyZero(float[] vector) {
     return sumOfSquares(vector) < Float.MIN_NORMAL;
   }

@@ -20,13 +20,13 @@ import java.util.function.Predicate;
  */
 final class TextSearch implements AutoCloseable {
   /**
-   * The maximum collection size at which a search without an index reads all documents instead of
-   * failing.
+   * The maximum number of documents that a full-text search scans directly while the collection's
+   * index is unavailable. In a larger collection, the search fails instead.
    */
   private static final int MAX_UNINDEXED_DOCUMENTS = 2_000;
 
-  // The heap bytes that Lucene needs per character of text whose terms are all distinct: first
-  // while indexing, then for the finished index.
+  // The heap bytes that Lucene needs per character of text in the worst case, where all terms are
+  // distinct. The first constant applies during indexing, and the second to the finished index.
   private static final int INDEXING_BYTES_PER_CHARACTER = 16;
   private static final int INDEX_BYTES_PER_CHARACTER = 4;
 
@@ -107,7 +107,10 @@ final class TextSearch implements AutoCloseable {
     return index.search(query, changed, this::textsToIndex, limit, accepts, pause);
   }
 
-  /** Reads the texts of a document that this search indexes in memory. */
+  /**
+   * Reads the text fields of a document that is missing from the full-text index, so that this
+   * search can index the document in memory.
+   */
   private SortedMap<String, List<String>> textsToIndex(String id) {
     SortedMap<String, List<String>> found = texts.texts(state, id);
     long characters = found.values().stream().flatMap(List::stream).mapToLong(String::length).sum();

@@ -129,8 +129,9 @@ final class VectorSearch {
   }
 
   /**
-   * Searches the vector index. Returns false and discards the hits if the index is unusable or
-   * yields too few documents.
+   * Searches the vector index and returns whether that succeeded. If the index is unusable or
+   * yields too few documents, discards the hits and returns false, so that the caller can compare
+   * all vectors instead.
    */
   private boolean searchIndex() {
     try (IndexWithChanges<SearchIndex.VectorSnapshot> snapshot =
@@ -208,8 +209,8 @@ final class VectorSearch {
   }
 
   /**
-   * Accepts a vector visited by the index search if an existing document with that vector matches
-   * the filter.
+   * The predicate that the index search applies to each candidate vector. It accepts a vector if
+   * some existing document has that vector and matches the query's filter.
    */
   private final class CandidateFilter implements Predicate<Hash128> {
     private final Set<Hash128> removedVectors;

@@ -20,8 +20,8 @@ public final class ClusterStateReset {
   private ClusterStateReset() {}
 
   /**
-   * Returns whether {@link #begin} discards the given database file, and therefore needs only read
-   * access to it.
+   * Returns whether {@link #begin} discards the given database file when it prepares the data for
+   * a new cluster. Such a file does not have to be writable.
    */
   public static boolean drops(Path file) {
     return RocksStore.isTableOf(ColumnFamily.CHANGE, file);
@@ -42,8 +42,9 @@ public final class ClusterStateReset {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
       AppliedPosition last =
           AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
-      // Reset the stored term to 1. The new cluster's terms start over, and a term lower than the
-      // stored one would look like lost history.
+      // Reset the stored Raft term to 1, because the new cluster starts counting terms from the
+      // beginning. Otherwise its terms would be lower than the stored term, as if log entries had
+      // been lost.
       var start = new TermIndex(1, last.applied().index());
       var batch =
           new Batch(store, start.term(), start.index(), last.timeMs(), 0, new RecordHasher());

@@ -152,8 +152,10 @@ final class CommandApplier {
     }
 
     /**
-     * Returns whether a command may be deferred to a later entry. Cluster commands are cheap, and a
-     * put that may already have been acknowledged must take effect, so neither is deferred.
+     * Returns whether a command may be postponed to a later log entry when this entry reaches its
+     * work limit. Cluster metadata commands are never postponed, because they are cheap. A put
+     * that may already have been acknowledged is not postponed either, because it must take
+     * effect.
      */
     private static boolean isDeferrable(Entry entry, Command command) {
       return switch (command) {
@@ -187,9 +189,10 @@ final class CommandApplier {
     }
 
     /**
-     * Executes an operation under the work budget. Only the first operation of an entry is rejected
-     * for exceeding the budget; later ones are deferred. Earlier operations can add to the cost of
-     * a later one, for example by deleting keys that its scan must skip.
+     * Executes an operation subject to the limit on reads and writes. If the first operation of a
+     * log entry exceeds the limit, it is rejected. Any later operation is postponed to another
+     * entry instead, because earlier operations may have increased its cost, for example by
+     * deleting keys that its scan must skip.
      */
     private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
       batch.budget().beginOperation();

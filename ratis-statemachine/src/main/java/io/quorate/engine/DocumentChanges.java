@@ -13,8 +13,9 @@ public final class DocumentChanges {
   private DocumentChanges() {}
 
   /**
-   * Returns the document updates of the named collection. The collection may have been dropped and
-   * recreated between updates.
+   * Extracts the document updates of the named collection from the change log records. If the
+   * collection was dropped and recreated, the result may include updates from both before and
+   * after the drop.
    */
   public static List<DocumentUpdate> of(String collection, List<ChangeRecord> changes) {
     var updates = new ArrayList<DocumentUpdate>();

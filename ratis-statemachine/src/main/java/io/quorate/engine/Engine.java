@@ -65,8 +65,8 @@ public final class Engine implements AutoCloseable {
   private final RecordHasher hasher = new RecordHasher(); // only used by the apply thread
 
   /**
-   * The applier, or null if it must be reloaded from the store because a batch was not written.
-   * Only written by the apply thread.
+   * The command applier, or null after a failed batch write. In that case its cached state is
+   * ahead of the database, so it must be reloaded. Only written by the apply thread.
    */
   private volatile @Nullable CommandApplier applier;
 
@@ -85,10 +85,10 @@ public final class Engine implements AutoCloseable {
   private volatile StateSummary head;
 
   @GuardedBy("commitLock")
-  private StateSummary stored; // as last stored; advance() skips this
+  private StateSummary stored; // the last summary written to disk
 
   @GuardedBy("commitLock")
-  private long writtenBytes; // total since the engine was opened
+  private long writtenBytes; // bytes written since the engine was opened
 
   @GuardedBy("commitLock")
   private long flushedBytes; // the flushed part of writtenBytes
@@ -96,8 +96,8 @@ public final class Engine implements AutoCloseable {
   private volatile TermIndex durable;
 
   /**
-   * The change log position below which trimming has been flushed to disk, so that a crash cannot
-   * bring the trimmed changes back.
+   * The sequence number of the oldest retained change log record as of the last flush. The removal
+   * of older records is durable, so a crash cannot bring them back.
    */
   private volatile long trimmedTo;
 
@@ -105,8 +105,8 @@ public final class Engine implements AutoCloseable {
   private volatile int entryVersion;
 
   /**
-   * The data hash recorded by the latest {@code DigestMark} command, or null if there is none. Only
-   * written by the apply thread.
+   * The hash of this node's data as of the latest {@code DigestMark} command, which is used to
+   * compare replicas. Null if no such command has been applied. Only written by the apply thread.
    */
   private volatile @Nullable DigestMark lastMark;
 
@@ -227,7 +227,10 @@ public final class Engine implements AutoCloseable {
     return head.hasDropped();
   }
 
-  /** Returns the primary and the in-sync set, or empty if the group commits by majority. */
+  /**
+   * Returns the primary and its in-sync replicas, or empty if the cluster uses ordinary Raft
+   * majority commit.
+   */
   public Optional<ReplicaSet> replicas() {
     return Optional.ofNullable(head.replicas());
   }
@@ -237,7 +240,7 @@ public final class Engine implements AutoCloseable {
     return head.settings();
   }
 
-  /** Returns a log index at or after the last change to the registered nodes. */
+  /** Returns an upper bound on the log index of the last change to the set of registered nodes. */
   public long nodesIndex() {
     return head.nodesIndex();
   }
@@ -368,7 +371,8 @@ public final class Engine implements AutoCloseable {
     stored = after;
   }
 
-  // Only a lease added by this entry can expire before the previous earliest expiration.
+  // The earliest lease expiration can only move earlier if this entry added a lease, so only the
+  // leases in the batch have to be checked.
   private static long nextLeaseExpiryMs(StateSummary before, Batch batch) {
     return batch.hasWrittenPrefix(ColumnFamily.LEASE, Keyspace.LEASE_EXPIRIES)
         ? LeaseQuery.nextExpiryMs(batch, Math.min(before.nextLeaseExpiryMs(), batch.timeMs()))
@@ -427,7 +431,7 @@ public final class Engine implements AutoCloseable {
       target = stored;
       bytesToFlush = writtenBytes;
     }
-    do { // flush() can return early, though rarely
+    do { // a RocksDB flush may return early
       store.flush();
     } while (flushedIndex() < target.applied().index());
     TermIndex reached;
@@ -475,9 +479,10 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Returns the remaining capacity of a session for an entry at the given cluster time, taking into
-   * account all entries whose results have been reported. Does not read from disk, but blocks while
-   * an entry is being evaluated.
+   * Returns how many more puts a client session can accept at the given cluster time before it
+   * reaches its limit on unacknowledged results. The count reflects every entry whose results have
+   * been reported. This method does not read from disk, but blocks while an entry is being
+   * evaluated.
    */
   public SessionCapacity sessionCapacity(long sessionId, long timeMs) {
     CommandApplier loaded = applier;
@@ -497,14 +502,17 @@ public final class Engine implements AutoCloseable {
     return new DigestRoot(summary.applied(), summary.digestRoot().toString());
   }
 
-  /** Returns the last 16 digest roots recorded by {@code DigestMark} commands, oldest first. */
+  /**
+   * Returns the last 16 hashes of this node's data that were recorded for comparing replicas,
+   * oldest first. Each {@code DigestMark} command records one hash.
+   */
   public List<DigestMark> digestMarks() {
     return Digest.marks(store);
   }
 
   /**
-   * Returns the data hash recorded by the latest {@link Command.DigestMark} command. Never blocks
-   * on the store.
+   * Returns the hash of this node's data as of the latest {@link Command.DigestMark} command, for
+   * comparing replicas. Does not access the database, and so never blocks.
    */
   public Optional<DigestMark> lastMark() {
     return Optional.ofNullable(lastMark);
@@ -533,7 +541,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Flushes the state and creates a checkpoint, consisting of hard links and a manifest, in a
+   * Flushes the state and creates an on-disk snapshot (a RocksDB checkpoint with a manifest) in a
    * directory that must not exist. This is slow, because every file is read to compute its
    * checksum.
    */
@@ -543,8 +551,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Creates a checkpoint that contains only cluster metadata, for a witness (a voter without data).
-   * Its size does not depend on the amount of user data.
+   * Creates an on-disk snapshot that contains only cluster metadata, for a witness (a voter that
+   * stores no user data). The snapshot's size does not depend on the amount of user data.
    */
   public Checkpoint checkpointWithoutData(Path directory) {
     flush();
@@ -584,9 +592,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Creates a checkpoint after running pending compactions, so that most of its files remain
-   * unchanged and are shared with the next such checkpoint. After a bulk import, this takes as long
-   * as rewriting the entire state.
+   * Runs pending compactions and then creates an on-disk snapshot. Compacting first keeps most SST
+   * files stable, so successive snapshots can share them. After a bulk import, this takes as long
+   * as rewriting the entire database.
    */
   public Checkpoint compactedCheckpoint(Path directory) {
     flush();
@@ -620,7 +628,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Returns the total number of changes ever recorded in the change log, like {@link
-   * StateView#operations}. Never blocks on the store.
+   * StateView#operations}. Does not access the database, and so never blocks.
    */
   public long operations() {
     return head.nextChange() - 1;

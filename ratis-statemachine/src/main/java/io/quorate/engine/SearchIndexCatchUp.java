@@ -12,11 +12,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes lagging search indexes usable with a view, by reading the changes that they are missing
- * from the change log.
+ * Lets a search use indexes that lag behind the database snapshot being read. The updates that an
+ * index is missing are read from the change log.
  */
 record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIndexSet {
-  /** The maximum number of change log records, of any kind, that one search reads. */
+  /**
+   * The maximum number of change log records that one search reads to compensate for a lagging
+   * index.
+   */
   private static final int MAX_UNREAD_CHANGES = 50_000;
 
   /** The maximum number of document updates that an index may be missing and still be used. */
@@ -63,7 +66,7 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
     while (read < view.operations()) {
       List<ChangeRecord> changes = view.changeSummaries(read + 1, MAX_PENDING_UPDATES);
       if (changes.isEmpty() || changes.getFirst().counter() != read + 1) {
-        return null; // some changes were trimmed
+        return null; // needed changes are no longer retained
       }
       updates.addAll(DocumentChanges.of(collection, changes));
       read = changes.getLast().counter();

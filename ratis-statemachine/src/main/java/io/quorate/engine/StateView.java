@@ -78,8 +78,9 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Returns a view of the same snapshot that enforces one request's memory limit. Its scans and
-   * document reads call {@code reserve} before they use heap. The returned view need not be closed.
+   * Returns a view of the same snapshot that enforces one request's memory limit. Scans and
+   * document reads on that view call {@code reserve} before allocating memory. The returned view
+   * does not have to be closed.
    *
    * @param reserve a callback that accepts a number of bytes, or throws to abort the read
    */
@@ -92,14 +93,17 @@ public final class StateView implements AutoCloseable {
     return head.applied();
   }
 
-  /** Returns the epoch, which increases with every promotion and restore. */
+  /**
+   * Returns the epoch, a number that increases whenever a replica is promoted to primary or the
+   * cluster is restored from a backup.
+   */
   public long epoch() {
     return head.history().epoch();
   }
 
   /**
-   * Returns a number that identifies this node's current copy of the database. It changes whenever
-   * a checkpoint replaces the database.
+   * Returns a number that identifies this node's current copy of the database. The number changes
+   * whenever the node installs a snapshot.
    */
   public long generation() {
     return generation;
@@ -190,10 +194,10 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Returns false if the entry written at the index in the given epoch and term is known to have
-   * been lost from this log. Call this after {@link #applied} has reached the index. For a later
-   * index, or one before the oldest recorded term, the result is true unless the term is known to
-   * have ended.
+   * Returns false if the log entry with the given epoch, term and index is known to have been lost
+   * in a leader change. Call this method after {@link #applied} has reached the index. If the
+   * index has not been applied yet, or predates the recorded term history, the result is true
+   * unless the term is known to have ended.
    */
   public boolean onHistory(long epoch, long term, long index) {
     return head.history().mayContain(epoch, term, index, head.applied().index());
@@ -209,14 +213,18 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Like {@link #changes}, but returns only what search indexes need: the collection, ID and vector
-   * hashes of changed documents. Other changes are empty.
+   * Reads the change log like {@link #changes}, but decodes only what search indexes need: the
+   * collection, ID and vector hashes of changed documents. Changes that do not affect documents
+   * are returned as empty records.
    */
   public List<ChangeRecord> changeSummaries(long from, int limit) {
     return ChangeQuery.summaries(reader, from, limit);
   }
 
-  /** Returns the counter of the first retained change after a position, by binary search. */
+  /**
+   * Returns the sequence number of the first retained change log record after the given Raft log
+   * position. Uses binary search.
+   */
   public long firstChangeAfter(TermIndex position) {
     long low = firstChange();
     long high = operations() + 1;
@@ -232,7 +240,10 @@ public final class StateView implements AutoCloseable {
     return low;
   }
 
-  /** Returns one page of change headers, and reports whether any may have been trimmed. */
+  /**
+   * Returns one page of change log headers (log position, operation ID and affected keys). The
+   * response also indicates whether any requested changes may have passed the retention limit.
+   */
   public ChangeList changes(ListChanges request) {
     var after = new TermIndex(request.getAfterTerm(), request.getAfterIndex());
     long from = request.getFrom() == 0 ? firstChangeAfter(after) : request.getFrom();
@@ -262,14 +273,17 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Returns the counter of the oldest retained change, or {@link #operations} plus one if no
-   * changes are retained.
+   * Returns the sequence number of the oldest record in the change log. If the change log is
+   * empty, returns the number that the next record will get.
    */
   public long firstChange() {
     return head.firstChange();
   }
 
-  /** Returns a log index at or after the last change to the registered nodes, as of this view. */
+  /**
+   * Returns an upper bound on the log index of the last change to the set of registered nodes, as
+   * of this view.
+   */
   public long nodesIndex() {
     return head.nodesIndex();
   }
@@ -295,7 +309,10 @@ public final class StateView implements AutoCloseable {
     return RangeDigest.of(state, columnFamily, start, end, maxBytes, list);
   }
 
-  /** Returns the user-facing identity of a stored record. */
+  /**
+   * Translates an internal storage key into the user's key, document, lease or session that it
+   * belongs to.
+   */
   public RecordName name(ColumnFamily columnFamily, Bytes key) {
     return RecordName.of(state, columnFamily, key);
   }

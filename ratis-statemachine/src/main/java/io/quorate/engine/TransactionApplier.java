@@ -34,9 +34,9 @@ final class TransactionApplier {
   }
 
   /**
-   * Applies a transaction. Its range deletes together remove at most {@link Limits#KEYS_PER_CHUNK}
-   * keys, and their results report what remains. If the result is a rejection, the caller must roll
-   * the batch back.
+   * Applies a transaction. The range deletes in a transaction remove at most {@link
+   * Limits#KEYS_PER_CHUNK} keys in total, and each reports whether keys remain in its range. If
+   * the transaction is rejected, the caller must roll back the batch.
    */
   static Result apply(
       KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {

@@ -36,10 +36,16 @@ public final class KvCache {
   private static final int STRIPES = 64;
   private static final int WAYS = 4;
 
-  /** The number of slots in each stripe's table of last-write indexes. */
+  /**
+   * The number of hash slots in which each cache stripe (shard) records the log index of the
+   * latest write. These indexes keep readers from caching stale values.
+   */
   private static final int LAST_WRITE_SLOTS = 64;
 
-  /** The assumed average size of a cached record, which determines the size of a ring's index. */
+  /**
+   * The assumed average size of a cached record, which is used to size the hash index of each ring
+   * buffer.
+   */
   private static final int AVERAGE_RECORD_BYTES = 128;
 
   /**
@@ -165,7 +171,7 @@ public final class KvCache {
         return false;
       }
       synchronized (this) {
-        if (ring == null) { // another reader may have won the race
+        if (ring == null) { // another thread may have allocated it
           ring = allocated;
         }
       }
@@ -174,8 +180,9 @@ public final class KvCache {
   }
 
   /**
-   * The ring buffer and index of one stripe. A position is an offset that keeps increasing when the
-   * buffer wraps around; 0 marks a free index slot.
+   * The ring buffer and hash index of one cache stripe (shard). Positions in the buffer are
+   * logical offsets that keep increasing when the buffer wraps around. Position 0 marks a free
+   * slot in the index.
    */
   private static final class Ring {
     private final ByteBuffer bytes;

@@ -181,15 +181,16 @@ public final class KvHeaderCache {
   }
 
   /**
-   * Returns a nonzero tag for the hash. Keys in the same set tend to share their low hash bits, so
-   * setting the lowest bit loses little information.
+   * Returns the tag (fingerprint) of a key's hash. The lowest bit is set, because tag 0 marks a
+   * free slot. This loses little information, since keys in the same cache set tend to share their
+   * low hash bits.
    */
   private static int tag(int hash) {
     return hash | 1;
   }
 
-  // Each key may be stored in one of two sets of slots. firstSet and secondSet return where those
-  // sets start, each using the low bits of one half of the hash.
+  // The cache is set-associative, and each key has two candidate sets. firstSet and secondSet
+  // return the first slot of each set, using different halves of the key's hash.
   private int firstSet(int hash) {
     return (hash & (tags.length / WAYS - 1)) * WAYS;
   }

@@ -107,8 +107,8 @@ public final class KvTable {
   /** Collects as many keys as one operation may delete. */
   private final class Chunk implements StateReader.Visitor {
     /**
-     * The maximum number of records touched by deleting a key, counting the key itself, its lease
-     * and the change log.
+     * The maximum number of stored records that deleting one key touches, including the key's own
+     * record and the lease and change log records.
      */
     private static final int RECORDS_PER_KEY = 5;
 
@@ -158,7 +158,7 @@ public final class KvTable {
     if (cached == null) {
       return KvQuery.header(batch, key).orElse(null);
     }
-    batch.budget().read(key.size() + cached.recordSize()); // charged as if it were not cached
+    batch.budget().read(key.size() + cached.recordSize()); // costs the same as a cache miss
     batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
     return KvRecord.withoutValue(key, cached.header());
   }

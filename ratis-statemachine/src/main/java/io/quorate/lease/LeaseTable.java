@@ -55,16 +55,17 @@ public final class LeaseTable {
       return notFound(revoke.leaseId());
     }
     effects.changed(lease.id(), lease.ttlMs(), "revoked");
-    // Mark the lease as expired, so that later ExpireLeases commands delete any keys that exceed
-    // this entry's limit.
+    // One log entry deletes only a limited number of keys. Mark the lease as expired, so that
+    // later ExpireLeases commands delete the rest.
     lease = moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs())).markEnding();
     write(lease);
     return deleteKeys(lease, Limits.KEYS_PER_CHUNK);
   }
 
   /**
-   * Removes expired leases and their keys, earliest expiry first. Each lease counts as one extra
-   * key toward the command's limit, which bounds the work for leases without keys as well.
+   * Removes expired leases and their keys, earliest expiry first, up to the command's key limit.
+   * Each lease counts as one key toward that limit, so the work is bounded even if the leases have
+   * no keys.
    *
    * @return the number of keys deleted, and whether expired leases remain
    */

@@ -60,8 +60,8 @@ public final class EntrySubmission implements Message {
   }
 
   /**
-   * Saves the Ratis transaction context, through which Ratis reports the entry's log index just
-   * before it appends the entry.
+   * Saves the Ratis transaction context, so that the entry's log index can be looked up later.
+   * Ratis sets that index just before appending the entry to the Raft log.
    */
   void started(TransactionContext context) {
     this.context = (TransactionContextImpl) context;

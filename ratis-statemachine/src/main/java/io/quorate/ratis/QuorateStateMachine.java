@@ -111,9 +111,10 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Applies a committed entry. Never throws: an exception would make Ratis's apply thread close the
-   * local Raft member, which deadlocks if another thread is already closing it. Failures are
-   * reported to the {@link StateMachineHost}, which closes the member.
+   * Applies a committed entry. Failures are reported to the {@link StateMachineHost}, which shuts
+   * down the local Raft member. This method never throws, because Ratis would then shut down the
+   * member from the apply thread. That deadlocks if another thread is already shutting the member
+   * down.
    */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
@@ -156,8 +157,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Returns the in-sync set that the entry defines, if any. That set applies to the entry itself
-   * and to all later entries.
+   * Returns the new in-sync replica set if the log entry changes it. The new set takes effect
+   * starting with that same entry.
    */
   public static Optional<ReplicaSet> replicas(Entry entry) {
     return entry.commands().size() == 1
@@ -213,7 +214,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     host.applied(new TermIndex(term, index));
   }
 
-  // ---- Durable position and checkpoints ----
+  // ---- Snapshots ----
 
   @Override
   public @Nullable SnapshotInfo getLatestSnapshot() {
@@ -285,15 +286,15 @@ public final class QuorateStateMachine extends BaseStateMachine {
       notifyInstallSnapshotFromLeader(
           RoleInfoProto role, org.apache.ratis.server.protocol.TermIndex first) {
     if (getLifeCycleState() != LifeCycle.State.RUNNING) {
-      // The previous checkpoint is still being opened, so ignore this notification; the leader
-      // will retry. After an exception, Ratis would consider a snapshot installation to be in
-      // progress until the local Raft member restarts.
+      // The previously fetched snapshot is still being opened, so ignore this install-snapshot
+      // request; the leader will retry. Do not throw, because Ratis would then treat the
+      // installation as in progress until the local Raft member restarts.
       return CompletableFuture.completedFuture(null);
     }
     TermIndex applied = engine().applied();
     if (first.getIndex() <= applied.index() + 1) {
-      // The leader's log continues from the applied index, so no checkpoint is needed. Ratis
-      // always sends this notification once to a new peer.
+      // No snapshot is needed, because the leader still has every entry after this node's applied
+      // index. Ratis sends every new peer one install-snapshot notification regardless.
       return CompletableFuture.completedFuture(null);
     }
     String leader = role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();

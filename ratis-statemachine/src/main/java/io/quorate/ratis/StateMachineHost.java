@@ -22,21 +22,21 @@ public interface StateMachineHost {
 
   /**
    * Opens the engine on the node's current database. Called when the local Raft member starts and
-   * after a checkpoint is installed.
+   * after a snapshot is installed.
    */
   Engine open() throws IOException;
 
   /**
-   * Returns whether this node stores user data. A witness stores only cluster membership and
-   * settings.
+   * Returns whether this node stores user data. Returns false on a witness, a voting member that
+   * stores only cluster membership and settings.
    */
   default boolean keepsData() {
     return true;
   }
 
   /**
-   * Closes the engine. Called when the local Raft member has stopped or is about to replace its
-   * state with a checkpoint.
+   * Closes the engine. Called when the local Raft member has stopped or is about to install a
+   * snapshot.
    */
   void close(Engine engine);
 
@@ -62,8 +62,9 @@ public interface StateMachineHost {
   }
 
   /**
-   * Returns the index up to which other members may apply entries, given the commit index of Ratis.
-   * Called frequently and from any thread.
+   * Returns the commit index to advertise to other members, given the commit index that Ratis
+   * computed. The result may be lower, so that members do not apply entries before the write
+   * quorum has stored them. Called frequently and from any thread.
    */
   default long cappedCommitIndex(long commitIndex) {
     return commitIndex;
@@ -79,9 +80,9 @@ public interface StateMachineHost {
   void applyFailed(TermIndex position, Throwable cause);
 
   /**
-   * Fetches a checkpoint because the leader has purged log entries that this node needs. The future
-   * completes when the checkpoint is staged for {@link #open}. It completes with empty if no
-   * checkpoint can be fetched yet, in which case the leader retries.
+   * Fetches a snapshot because the leader has purged log entries that this node needs. The future
+   * completes when the snapshot is ready for {@link #open}. If no snapshot can be fetched yet, the
+   * future's result is empty, and the leader retries.
    */
   CompletableFuture<Optional<TermIndex>> fetchCheckpoint(String leader, TermIndex firstAvailable);
 
@@ -101,6 +102,9 @@ public interface StateMachineHost {
    */
   void logFailed(Throwable cause);
 
-  /** Called when Ratis shuts down the local Raft member (its "division") without being asked to. */
+  /**
+   * Called when Ratis shuts down the local Raft member on its own initiative. Ratis calls that
+   * member a division.
+   */
   void divisionClosed();
 }

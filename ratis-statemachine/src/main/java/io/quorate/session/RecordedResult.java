@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param result the result, or null for a tombstone
  */
 record RecordedResult(long index, @Nullable OperationResult result) {
-  /** Returns the response to a retry of the operation. */
+  /**
+   * Converts this stored outcome into the response that the client receives if it retries the
+   * operation.
+   */
   AppliedCommand toAppliedCommand() {
     return result == null
         ? new AppliedCommand(

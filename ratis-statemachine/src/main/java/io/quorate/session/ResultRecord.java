@@ -99,8 +99,8 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
   }
 
   /**
-   * Creates the descriptor of a record that stores one log entry's results, without parsing the
-   * record for its sequence numbers.
+   * Creates the in-memory descriptor of a stored record of session results. The caller supplies
+   * the sequence numbers, so the record does not have to be parsed.
    */
   static ResultRecord of(Bytes key, Bytes stored, List<Long> sequences, Hash128 hash) {
     return new ResultRecord(key, sequences, stored.size() - ACKNOWLEDGED_BYTES, hash);
@@ -121,7 +121,10 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     return of(key, stored, sequences, hash);
   }
 
-  /** Returns the acknowledged sequence number in a stored record. */
+  /**
+   * Extracts from a stored result record the sequence number up to which the client had
+   * acknowledged its results.
+   */
   static long acknowledged(Bytes key, Bytes stored) {
     return ByteBuffer.wrap(stored.array()).getLong(Keyspace.isSessionResult(key) ? 9 : 0);
   }

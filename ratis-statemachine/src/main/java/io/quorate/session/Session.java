@@ -27,10 +27,16 @@ final class Session {
   /** The sequence number up to which the client has received all results. */
   long acknowledged;
 
-  /** The value of {@link #acknowledged} that reloading the session from the store would yield. */
+  /**
+   * The last persisted value of {@link #acknowledged}, the sequence number up to which the client
+   * has received all results.
+   */
   long storedAcknowledged;
 
-  /** The total size of the retained results. */
+  /**
+   * The total size in bytes of the operation results that this session retains for deduplicating
+   * retries.
+   */
   long bytes;
 
   private final TreeMap<Long, ResultRecord> byLastSequence = new TreeMap<>();
@@ -73,14 +79,17 @@ final class Session {
     return !header.ended() && header.expiresMs() > timeMs;
   }
 
-  /** Returns the number of results that are recorded and not yet deleted. */
+  /**
+   * Returns the number of operation results that this session retains for deduplicating retries.
+   */
   int results() {
     return bySequence.size() + pending.size();
   }
 
   /**
-   * Returns the highest sequence number that is recorded or acknowledged. Valid only between log
-   * entries.
+   * Returns the highest operation sequence number that this session has used, counting both stored
+   * results and results that the client has acknowledged. Must not be called while a log entry is
+   * being applied.
    */
   long lastSequence() {
     return byLastSequence.isEmpty()
@@ -127,8 +136,9 @@ final class Session {
   }
 
   /**
-   * Removes the pending results and returns them encoded as one record. The caller must store the
-   * record and pass its description to {@link #add}.
+   * Removes the results that the current log entry produced for this session, and returns them
+   * encoded as one record. The caller must store the record and then register it with {@link
+   * #add}.
    */
   Bytes takePending() {
     Bytes record = ResultRecord.encode(acknowledged, pending);
@@ -138,8 +148,8 @@ final class Session {
   }
 
   /**
-   * Removes and returns a record whose sequence numbers are all at most {@code sequence}, or
-   * returns null if there is none.
+   * Removes and returns a record of operation results whose sequence numbers are all at most
+   * {@code sequence}. Returns null if there is no such record.
    */
   @Nullable ResultRecord pollUpTo(long sequence) {
     var first = byLastSequence.firstEntry();

@@ -1,12 +1,15 @@
 package io.quorate.session;
 
 /**
- * Limits on the idle time of a session and on the results that it retains.
+ * Limits on the idle time of a client session and on the results that it retains for deduplicating
+ * retries.
  *
- * @param ttlMs the minimum time that an idle session stays alive; it may live up to 1/16 longer
- * @param maxResults the maximum number of retained results, counting unacknowledged results and
- *     those stored in the same record as one; tombstones may be added up to twice this limit
- * @param maxBytes the maximum total size of the retained results; it is checked before each
- *     operation, so the last result may exceed it
+ * @param ttlMs the minimum time that an idle session stays alive; the session may live up to 1/16
+ * longer
+ * @param maxResults the maximum number of retained results. An acknowledged result still counts
+ * while it shares a stored record with an unacknowledged one. Tombstones of canceled operations
+ * may raise the count to twice this limit.
+ * @param maxBytes the maximum total size of the retained results. The size is checked before each
+ * operation, so the last result may exceed the limit.
  */
 public record SessionLimits(long ttlMs, int maxResults, long maxBytes) {}

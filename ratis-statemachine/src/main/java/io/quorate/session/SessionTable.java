@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionTable {
   /**
-   * Limits cleanup work: an operation stops deleting its session's acknowledged results once it has
-   * deleted this many.
+   * The number of acknowledged results after which one operation stops cleaning up its session.
+   * Later operations delete the rest.
    */
   private static final int MAX_DROPPED_PER_OPERATION = 256;
 
@@ -46,7 +46,10 @@ public final class SessionTable {
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
 
-  /** Whether the current entry stores all results for a session in one {@link ResultRecord}. */
+  /**
+   * Whether the log entry being applied uses the newer storage format, with one {@link
+   * ResultRecord} per session instead of one per operation.
+   */
   private boolean recordPerEntry;
 
   /** The key of the result record that the current log entry read most recently. */
@@ -87,10 +90,10 @@ public final class SessionTable {
   }
 
   /**
-   * Handles an operation that passed {@link #precheck} but was postponed to a later log entry, and
-   * so has no result yet. The precheck has already deleted the results that the client
-   * acknowledged, so this method stores the acknowledged sequence number to keep rejecting retries
-   * of those operations.
+   * Handles an operation that passed {@link #precheck} but was then postponed to a later log
+   * entry. The precheck has already deleted the results that the client acknowledged. This method
+   * persists the acknowledged sequence number, so that retries of those older operations are still
+   * rejected.
    */
   public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
@@ -133,8 +136,9 @@ public final class SessionTable {
   }
 
   /**
-   * Returns how many more puts the session is guaranteed to accept, or {@link SessionCapacity#NONE}
-   * if the session is not cached or not alive. Valid only between log entries.
+   * Returns how many more puts the session can accept before it reaches its limit on
+   * unacknowledged results. Returns {@link SessionCapacity#NONE} if the session is not cached, is
+   * closed or has expired. Must not be called while a log entry is being applied.
    */
   public SessionCapacity capacity(long sessionId, long timeMs, SessionLimits limits) {
     Session session = cache.get(sessionId);
@@ -153,8 +157,8 @@ public final class SessionTable {
   }
 
   /**
-   * Records the result of an operation that passed {@link #precheck}, unless the operation closed
-   * its own session.
+   * Stores the result of an applied operation in its session, so that a retry receives the same
+   * result. Does nothing if the operation closed its own session.
    */
   public void record(ProposedCommand proposed, OperationResult result, Batch batch) {
     Session session = find(proposed.sessionId(), batch);
@@ -236,11 +240,11 @@ public final class SessionTable {
   }
 
   /**
-   * Returns the recorded outcome of an operation. If there is none, records a tombstone so that the
-   * operation can never be applied.
+   * Handles a client's request for the outcome of an earlier operation, such as a write that timed
+   * out. Returns the stored outcome if there is one. Otherwise cancels the operation by recording
+   * a tombstone, so that it can never be applied.
    *
-   * @param resolveCommand the resolve command itself, which must not be the operation being
-   *     resolved
+   * @param resolveCommand the client's request, which must not ask about itself
    */
   public Result resolve(
       SessionOperation.Resolve resolve,
@@ -273,8 +277,9 @@ public final class SessionTable {
   }
 
   /**
-   * Removes expired sessions and their results, earliest expiry first. Stops once the command's
-   * limit of deleted results is reached, counting each session as one extra result.
+   * Removes expired sessions and their stored results, earliest expiry first. Stops after deleting
+   * the number of records that the command allows. Each result and each session counts as one
+   * record.
    */
   public Result expire(Command.ExpireSessions command, Batch batch) {
     int remaining = command.limit();
@@ -284,7 +289,7 @@ public final class SessionTable {
       }
       Session session =
           Objects.requireNonNull(find(id, batch), "expiry index refers to a missing session");
-      batch.budget().read(session.bytes); // cost of loading it, even if it was cached
+      batch.budget().read(session.bytes); // charged even on a cache hit, for determinism
       if (!session.header.ended()) {
         endSession(session, "expired", batch);
       }

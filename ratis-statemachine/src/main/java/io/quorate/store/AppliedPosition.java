@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applied log position, which is stored with every batch.
+ * The term and index of the last applied log entry, which are stored atomically with every write
+ * batch.
  *
  * @param timeMs the cluster time of the last entry that had commands, or 0 if there was none
  */

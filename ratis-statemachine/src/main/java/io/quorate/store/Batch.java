@@ -78,16 +78,17 @@ public final class Batch implements StateReader {
   }
 
   /**
-   * Returns the work budget of the log entry. The batch charges its own reads and writes to that
-   * budget.
+   * Returns the budget that limits how much reading and writing the log entry may do. Reads and
+   * writes through this batch are counted automatically.
    */
   public WorkBudget budget() {
     return budget;
   }
 
   /**
-   * Charges a read to the work budget. Session reads are exempt, because they happen only on cache
-   * misses, which differ between nodes.
+   * Counts a read toward the log entry's work limit. The count must be the same on every node.
+   * Session reads are therefore exempt, because they happen only on cache misses, which differ
+   * between nodes.
    */
   private void countRead(ColumnFamily columnFamily, Bytes key, int valueBytes) {
     if (columnFamily != ColumnFamily.SESSION) {
@@ -232,8 +233,8 @@ public final class Batch implements StateReader {
   }
 
   /**
-   * Supplies the hash that a record had before this entry, so that the record does not have to be
-   * read.
+   * Tells the batch the hash that a record had before this log entry. The batch can then update
+   * the state digest (the hash of all data) without reading the old record.
    */
   public void setBase(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
     slotWithBase(columnFamily, key, hash);
@@ -253,8 +254,9 @@ public final class Batch implements StateReader {
   }
 
   /**
-   * Deletes a record whose hash is known. The hash is ignored if this entry has already changed the
-   * record.
+   * Deletes a record. The caller supplies the record's hash, so that the state digest can be
+   * updated without reading the record. The hash is ignored if this log entry has already changed
+   * the record.
    */
   public void delete(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
     write(slotWithBase(columnFamily, key, hash), null, null);

@@ -65,7 +65,8 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
    */
   public static Checkpoint create(RocksStore store, Path directory) {
     store.linkFiles(directory);
-    // Read the position from the copy, because the store may have advanced since.
+    // Read the applied log position from the new checkpoint, because the live store may have
+    // applied more entries in the meantime.
     TermIndex applied;
     try (RocksStore copy = RocksStore.openReadOnly(directory)) {
       applied = AppliedPosition.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();

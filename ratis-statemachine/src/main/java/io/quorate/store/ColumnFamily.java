@@ -32,7 +32,10 @@ public enum ColumnFamily {
     this.digested = digested;
   }
 
-  /** Returns whether the records of this column family are covered by the state digest. */
+  /**
+   * Returns whether the records of this column family are included in the state digest, the hash
+   * that is used to compare replicas.
+   */
   public boolean digested() {
     return digested;
   }

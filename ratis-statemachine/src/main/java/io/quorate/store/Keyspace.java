@@ -97,8 +97,8 @@ public final class Keyspace {
   }
 
   /**
-   * Returns the key prefix of a session's result records that each hold a single operation's
-   * outcome.
+   * Returns the key prefix of a session's stored results in the format with one record per
+   * operation.
    */
   public static Bytes sessionResults(long sessionId) {
     return key('r', sessionId);
@@ -108,13 +108,16 @@ public final class Keyspace {
     return key('r', sessionId, sequence);
   }
 
-  /** Returns whether the key was built by {@link #sessionResult}. */
+  /**
+   * Returns whether the key belongs to the stored result of a single session operation, as built
+   * by {@link #sessionResult}.
+   */
   public static boolean isSessionResult(Bytes key) {
     return key.array()[0] == 'r';
   }
 
   /**
-   * Returns the key prefix of a session's result records that each hold all results of one log
+   * Returns the key prefix of a session's stored results in the format with one record per log
    * entry.
    */
   public static Bytes sessionEntries(long sessionId) {

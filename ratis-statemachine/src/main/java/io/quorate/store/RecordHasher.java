@@ -36,7 +36,10 @@ public final class RecordHasher {
         : compute(columnFamily, key, record.array());
   }
 
-  /** Returns the digest bucket of a key, from 0 to 255. */
+  /**
+   * Returns which of the 256 hash buckets of the state digest (the hash of all data) a key belongs
+   * to, from 0 to 255.
+   */
   public static int bucket(Bytes key) {
     return (int) hash64(key) & 0xff;
   }

@@ -55,12 +55,12 @@ public final class RocksLibrary {
   }
 
   /**
-   * Loads the library from next to the jar, or else extracts it to the given directory, where it is
-   * kept for the next start. Falls back to the temporary directory if both fail. Does nothing if
-   * the library is already loaded.
+   * Loads RocksDB's native library, unless it is already loaded. Tries the copy next to RocksDB's
+   * jar first. Otherwise extracts the library to the given directory, where it is reused at the
+   * next startup. If both attempts fail, uses the temporary directory.
    *
    * @return the reason for falling back to the temporary directory, or empty if there was no
-   *     fallback
+   * fallback
    */
   public static synchronized Optional<String> loadFrom(Path directory) {
     if (loaded) {

@@ -62,8 +62,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
 
   /**
-   * The writes that have not been passed to RocksDB yet. Guarded by its own monitor, which is
-   * acquired inside {@link #use}. Any read other than a point lookup drains it first.
+   * The writes that have not been passed to RocksDB yet. Every read except a point lookup first
+   * writes them to RocksDB. Guarded by the buffer's own monitor, which is acquired inside {@link
+   * #use}.
    */
   private final WriteBuffer writeBuffer;
 
@@ -94,8 +95,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private boolean closed; // guarded by lifecycle
 
   /**
-   * Set when closing starts, to abort long scans. Otherwise they would delay the close, which in
-   * turn blocks all other callers.
+   * Whether the store has started to close. Long scans check this flag and abort, because they
+   * would otherwise delay the close and block all other callers.
    */
   private volatile boolean closing;
 
@@ -305,7 +306,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
               if (found != null) {
                 return found.value();
               }
-            } else { // rare read; appended keys are not in the buffer's index
+            } else { // rare; the write buffer cannot look up these keys
               drainWriteBuffer(database);
             }
           }
@@ -445,7 +446,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
               try {
                 write(database);
               } finally {
-                writeBuffer.clear(); // the caller sees any write failure
+                writeBuffer.clear(); // the exception tells the caller that the write failed
               }
               writeThrough = false;
             }
@@ -455,7 +456,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Passes the buffered writes to RocksDB. If this fails, they remain buffered for a later attempt.
+   * Passes the buffered writes to RocksDB. If RocksDB returns an error, the writes remain buffered
+   * for a later attempt.
    */
   private @Nullable Void drainWriteBuffer(RocksDB database) throws RocksDBException {
     synchronized (writeBuffer) {
@@ -464,7 +466,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         try {
           write(database);
         } catch (RocksDBException e) {
-          writeThrough = true; // make the next write hit this error too
+          writeThrough = true; // so that the next write reports the error too
           throw e;
         }
         writeBuffer.clear();

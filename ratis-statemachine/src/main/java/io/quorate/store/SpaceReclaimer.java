@@ -92,7 +92,7 @@ final class SpaceReclaimer {
 
   private SplitFiles compactOrSplit(RocksDB db, int level, List<String> files, boolean maySplit)
       throws RocksDBException {
-    long spareBytes = spare.getAsLong(); // reread: hard links may keep old files
+    long spareBytes = spare.getAsLong(); // reread, since compaction may free no space
     if (spareBytes < 0) {
       return SplitFiles.NONE;
     }
@@ -137,7 +137,7 @@ final class SpaceReclaimer {
     }
     double outputBytes = bytes * Math.max(0, values - deletions) / Math.max(1, values);
     if (2 * outputBytes < spareBytes) {
-      // Keep the output files small, because the next compaction rewrites the last one.
+      // Keep the output files small, because the last of them is rewritten by the next compaction.
       compact(db, inputs, outputLevel, Math.clamp(spareBytes / 16, 1, MAX_FILE_BYTES));
     } else if (maySplit && outputLevel - 1 >= Math.max(1, level) && 2 * upperBytes < spareBytes) {
       long size = (long) (upperBytes * (spareBytes / (4 * outputBytes)));
@@ -168,7 +168,7 @@ final class SpaceReclaimer {
 
   /** Returns the table properties of a file, or null if compaction has just removed it. */
   private @Nullable TableProperties properties(RocksDB db, String file) throws RocksDBException {
-    if (!properties.containsKey(file)) { // Java can only fetch all files' properties
+    if (!properties.containsKey(file)) { // the Java API only fetches properties in bulk
       properties.clear();
       db.getPropertiesOfAllTables(family)
           .forEach((path, table) -> properties.put(name(path), table));

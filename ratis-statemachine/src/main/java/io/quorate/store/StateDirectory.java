@@ -140,7 +140,10 @@ public final class StateDirectory {
     }
   }
 
-  /** Durably marks the current database as unusable, until another copy replaces it. */
+  /**
+   * Writes a durable marker that prevents the current database from being used until a new copy
+   * replaces it.
+   */
   public void markUnusable(String reason) throws IOException {
     DurableFiles.replace(
         directory.resolve(current()).resolve(UNUSABLE_MARKER),

@@ -35,14 +35,15 @@ public interface StateReader {
   }
 
   /**
-   * Declares that the caller keeps about this many more bytes on the heap until its request
-   * completes. A reader that enforces a memory limit throws if the memory is not available.
+   * Charges {@code heapBytes} against the current request's memory limit until the request
+   * completes. Throws if the limit would be exceeded. Does nothing if this reader has no memory
+   * limit.
    */
   default void retain(long heapBytes) {}
 
   /**
-   * Like {@link #retain}, for memory that is needed only until the next record is read. Only the
-   * largest amount counts.
+   * Charges the current request's memory limit for a temporary allocation that is released before
+   * the next record is read. Only the largest such allocation counts toward the limit.
    */
   default void reserveTransient(long heapBytes) {}
 

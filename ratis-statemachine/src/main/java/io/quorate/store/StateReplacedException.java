@@ -1,8 +1,8 @@
 package io.quorate.store;
 
 /**
- * Thrown when a view is used after it or its state was closed, for example because a checkpoint
- * replaced the state or the node is stopping. The caller should open a new view.
+ * Thrown when a read view is used after the view or its database was closed, for example because
+ * the node installed a snapshot or is stopping. The caller should open a new view.
  */
 public final class StateReplacedException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -56,7 +56,7 @@ public final class WorkBudget {
     enforced = true;
   }
 
-  /** Starts counting toward the limit of the next operation. */
+  /** Starts a new operation by resetting the per-operation work counters. */
   public void beginOperation() {
     usedBefore = used;
     recordsRead = 0;
@@ -81,7 +81,8 @@ public final class WorkBudget {
   }
 
   /**
-   * Charges the budget for an operation's result, which is kept in memory and may be stored twice.
+   * Charges the work budget for the size of an operation's result. The result is kept in memory
+   * and may be stored in both the session and the change log.
    */
   public void result(long bytes) {
     used += 2 * bytes * BYTE_WRITTEN;
@@ -111,18 +112,27 @@ public final class WorkBudget {
     return isExhaustedAfter(0, 0);
   }
 
-  /** Returns whether the operation's budget would be used up after writing this much more. */
+  /**
+   * Returns whether the current operation would reach its work limit by writing the given number
+   * of additional records and bytes.
+   */
   public boolean isExhaustedAfter(long records, long bytes) {
     return enforced
         && used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= OPERATION_UNITS * UNIT;
   }
 
-  /** Returns whether the remaining operations of the entry must be deferred. */
+  /**
+   * Returns whether the log entry has reached its work limit, so that its remaining operations
+   * must be postponed to a later entry.
+   */
   public boolean isEntryFull() {
     return enforced && used >= ENTRY_UNITS * UNIT;
   }
 
-  /** Returns the result of an atomic operation that cannot finish within its budget. */
+  /**
+   * Returns the rejection for an atomic operation that would read or write more data than one
+   * operation is allowed to.
+   */
   public Result.Rejected rejection() {
     return new Result.Rejected(
         Result.Reason.TOO_LARGE,

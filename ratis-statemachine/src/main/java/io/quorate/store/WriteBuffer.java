@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteBuffer {
   /**
-   * The number of records at which the buffer is full. A reader may have to wait for this many to
-   * be written, which takes about 6 ms.
+   * The number of records at which the buffer is full and is written to RocksDB. The limit bounds
+   * read latency: a read may have to wait for a full buffer to be written, which takes about 6 ms.
    */
   static final int MAX_RECORDS = 8192;
 
@@ -77,8 +77,8 @@ final class WriteBuffer {
   }
 
   /**
-   * Adds a put without indexing its key. The key must be new, and its column family must not be
-   * covered by the digest.
+   * Adds a put that point lookups in this buffer will not find, which saves the cost of indexing
+   * the key. The key must be new, and its column family must not be included in the state digest.
    */
   void append(ColumnFamily columnFamily, Bytes key, Bytes value) {
     count(key.size() + value.size());
@@ -192,8 +192,9 @@ final class WriteBuffer {
   }
 
   /**
-   * Looks up a record of a column family covered by the digest. Returns null if the buffer has no
-   * write for the key.
+   * Returns the latest buffered write of a key, or null if there is none. Use this method only for
+   * column families that are included in the state digest, because other families may contain
+   * unindexed writes.
    */
   @Nullable Found find(ColumnFamily columnFamily, Bytes key) {
     long entry = index[find(columnFamily, key, hash(columnFamily, key))];
@@ -231,7 +232,7 @@ final class WriteBuffer {
 
   void clear() {
     operations.clear();
-    if (keyCount > MAX_RECORDS) { // after a large entry
+    if (keyCount > MAX_RECORDS) { // a large entry made the arrays grow
       latestWrites = new long[MAX_RECORDS];
       index = new long[2 * MAX_RECORDS];
     } else {

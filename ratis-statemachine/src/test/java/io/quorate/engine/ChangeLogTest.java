@@ -146,8 +146,8 @@ class ChangeLogTest extends EngineFixture {
   }
 
   /**
-   * Applies the commands in an entry whose version predates the work budget, which would otherwise
-   * defer some of them.
+   * Applies the commands in one log entry of an older version that has no work limit, so that none
+   * of the commands is postponed.
    */
   private void applyWithoutWorkBudget(List<ProposedCommand> commands) {
     var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);
@@ -206,8 +206,8 @@ class ChangeLogTest extends EngineFixture {
   }
 
   /**
-   * Checks that compaction frees trimmed change log files that are still in level 0, where RocksDB
-   * leaves up to seven files once writes stop.
+   * Checks that compaction deletes SST files of expired change log records even if the files are
+   * still in level 0. RocksDB can leave up to seven files in that level when writes stop.
    */
   @Test
   void compactionReclaimsTrimmedChangesImmediately() {

@@ -39,7 +39,10 @@ class FormatTest {
 
   private static final String ROOT_240 = "f4f00710b9c14421d2f35e425f4c72ee";
 
-  /** A session opened by entry 117. Entries 118 and 119 contain its sequence numbers 1, 3 and 4. */
+  /**
+   * The ID of the session that entry 117 of the test log opens. Entries 118 and 119 contain that
+   * session's operations 1, 3 and 4.
+   */
   private static final long SESSION = 117 * 4096;
 
   @TempDir Path directory;

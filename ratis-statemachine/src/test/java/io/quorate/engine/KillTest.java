@@ -40,8 +40,8 @@ class KillTest {
       flusher.start();
       for (int index = 1; index <= ENTRIES; index++) {
         Entry entry = entries.next();
-        // The generator needs the result of every entry. The shadow engine supplies them,
-        // including for entries that the real engine has already applied.
+        // The entry generator needs the result of every earlier entry, including those applied
+        // before the restart. A second engine replays all entries to supply these results.
         entries.observe(shadow.apply(1, index, entry));
         if (index > applied) {
           engine.apply(1, index, entry);

@@ -54,8 +54,9 @@ final class Model {
     final TreeSet<Long> tombstones = new TreeSet<>();
 
     /**
-     * Groups of sequence numbers whose results are discarded together, keyed by log index, or by a
-     * negative number for a single result.
+     * A session's operation sequence numbers, grouped by the record that stores their results. The
+     * results in a group are discarded together. The map key is the log index, or a negative
+     * number if the record holds a single result.
      */
     final TreeMap<Long, TreeSet<Long>> resultGroups = new TreeMap<>();
 

@@ -90,8 +90,8 @@ class ModelTest {
   }
 
   /**
-   * Removes the details that the model does not track: rejection messages and the index of a
-   * tombstone.
+   * Removes the details that the reference model does not track: rejection messages, and the log
+   * index at which an operation was canceled.
    */
   private static AppliedCommand normalize(AppliedCommand applied) {
     boolean abandoned =

@@ -135,7 +135,8 @@ class StateViewTest {
                             read.completeExceptionally(e);
                           }
                         });
-            // Wait until the reader either blocks on the view or has read too early.
+            // Wait until the reader thread blocks while opening the view. If the read completes
+            // instead, it did not wait for the write.
             while (reader.getState() != Thread.State.BLOCKED && !read.isDone()) {
               Thread.onSpinWait();
             }

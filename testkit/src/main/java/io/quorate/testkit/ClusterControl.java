@@ -156,8 +156,9 @@ public final class ClusterControl {
   }
 
   /**
-   * Returns whether the node is serving in its configured role. The role matters because a node
-   * that rejoins as a new member briefly serves requests before it becomes a voter again.
+   * Returns whether the node is serving requests in its configured role, as a voter or a learner.
+   * Serving alone is not enough, because a voter that rejoins as a new member serves requests
+   * briefly before it can vote again.
    */
   private static boolean isHealthy(ClusterStatus status, LocalNode node) {
     return status.nodes().stream()
@@ -390,7 +391,8 @@ public final class ClusterControl {
 
   private DiskStallFault stall(String node) {
     processes.node(node);
-    // Tests write to their working directory, so its file system must not be frozen.
+    // Protect the file system of the working directory from being frozen, because the tests write
+    // to it.
     return new DiskStallFault(node, processes, List.of(Path.of("").toAbsolutePath()));
   }
 
@@ -538,7 +540,8 @@ public final class ClusterControl {
   }
 
   /**
-   * Undoes disk stalls and partitions, which would outlive the nodes or prevent them from exiting.
+   * Undoes disk stalls and network partitions. These faults change the host, so they would remain
+   * after the nodes exit, and a stalled disk would even prevent its node from exiting.
    */
   void healHostFaults() {
     try {

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 final class Faults {
   private Faults() {}
 
-  /** An action on a process or on the host that may throw a checked exception. */
+  /** A fault injection step, such as signaling a process, that may throw a checked exception. */
   interface Action {
     void run() throws Exception;
   }

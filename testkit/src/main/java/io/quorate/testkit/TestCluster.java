@@ -63,7 +63,8 @@ final class TestCluster implements AutoCloseable {
 
   private static Map<String, String> settings(QuorateCluster annotation) {
     var settings = new LinkedHashMap<String, String>();
-    // Tests restart nodes frequently, so skip the warm-up that would slow down every start.
+    // Disable the nodes' JIT warm-up, because tests restart nodes frequently and the warm-up would
+    // slow down every startup.
     settings.put("election.warm_up", "false");
     for (var pair : annotation.settings()) {
       var equals = pair.indexOf('=');

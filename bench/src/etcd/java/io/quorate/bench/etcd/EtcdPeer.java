@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Runs a three-node etcd cluster. Each node uses port offset 0 for clients and 1 for peers. */
+/**
+ * Runs a three-node etcd cluster. Each node listens for clients on its base port, and for peers on
+ * the next port.
+ */
 public final class EtcdPeer extends ServerProcesses implements Peer {
   /**
    * The number of connections, as in etcd's own benchmark. A single connection would limit the
@@ -126,7 +129,8 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
         .status(StatusRequest.getDefaultInstance());
   }
 
-  // Complete futures on the I/O threads, as the Quorate client does in this benchmark.
+  // Opens a channel that runs callbacks on its I/O threads, as the Quorate client does in this
+  // benchmark.
   private static ManagedChannel open(String address) {
     return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
         .directExecutor()

@@ -26,8 +26,8 @@ record CommitComparison(String commit, double threshold, List<CaseMeasurement> r
   }
 
   /**
-   * Returns the exit code of {@code bench/compare}. A regression takes precedence over benchmark
-   * cases that could not be measured.
+   * Returns the exit code of {@code bench/compare}. If one benchmark case regressed and another
+   * could not be measured, the exit code reports the regression.
    */
   int exitCode() {
     if (anyVerdict(RegressionVerdict.Regressed.class)) return EXIT_REGRESSED;

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The command-line options of {@code bench/compare}.
  *
- * @param commit the baseline as a Git revision, which the script validates
- * @param threshold the regression threshold in percent, above which a row fails
+ * @param commit the Git revision to compare with, which the shell script validates
+ * @param threshold the percentage by which HEAD may be worse before a benchmark case counts as a
+ * regression
  * @param json the output file for the results of all rounds, or null for none
  */
 record CompareOptions(
@@ -75,6 +76,6 @@ record CompareOptions(
     var percent = PERCENT.matcher(value);
     if (percent.matches()) return Double.parseDouble(percent.group(1));
     throw new IllegalArgumentException(
-        "--loss must be a percentage from 0 to less than 100; got \"" + value + "\"");
+        "--loss must be a percentage that is at least 0 and less than 100; got \"" + value + "\"");
   }
 }

@@ -9,7 +9,10 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a comparison as JSON, including every round. Times are in microseconds. */
+/**
+ * Formats the benchmark comparison of two commits as JSON, including the results of every
+ * measurement round. Times are in microseconds.
+ */
 final class ComparisonJson {
   private ComparisonJson() {}
 
@@ -44,7 +47,8 @@ final class ComparisonJson {
   }
 
   /**
-   * Returns HEAD's median divided by the baseline's median, or null if either side has no rounds.
+   * Returns the metric's median for HEAD divided by its median for the baseline commit, or null if
+   * either commit has no measurements.
    */
   private static @Nullable Double ratio(CaseMeasurement row, ToDoubleFunction<RoundResult> metric) {
     if (row.first().isEmpty() || row.second().isEmpty()) return null;

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** Formats a comparison as a text table, followed by a legend and notes. */
+/**
+ * Formats the benchmark comparison of two commits as a text table, followed by a legend and notes.
+ */
 final class ComparisonText {
   private static final String LEGEND =
       """

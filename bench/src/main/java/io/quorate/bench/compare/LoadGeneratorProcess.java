@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the current source tree's load generator in a child process, against the client library of
- * the Quorate build being measured.
+ * Runs the load generator in a child process. The generator always comes from the current source
+ * tree, but it uses the client library of the Quorate build that is being measured.
  */
 public final class LoadGeneratorProcess implements AutoCloseable {
   private final Process process;
@@ -28,8 +28,8 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   private final ObjectInputStream responses;
 
   /**
-   * A request to the child process to measure one round of a benchmark case, or to preload all keys
-   * if {@code seconds} is 0.
+   * A request to the load generator process. The process runs one measurement round of a benchmark
+   * case, or preloads all keys if {@code seconds} is 0.
    */
   private record Task(
       BenchmarkCase row, int number, int seconds, List<Long> nodes, List<Long> waiting)

@@ -23,8 +23,9 @@ import java.util.TreeMap;
  */
 public final class Main {
   /**
-   * The exit code for a regression. The script maps it to 1, which cannot be used here because a
-   * JVM that fails to start also exits with 1.
+   * The JVM's exit code when a performance regression is found. The {@code bench/compare} script
+   * translates it to 1. The JVM cannot use 1 itself, because a JVM that fails to start also exits
+   * with 1.
    */
   private static final int EXIT_REGRESSED = 10;
 
@@ -52,7 +53,7 @@ public final class Main {
 
   private static String property(String name) {
     var value = System.getProperty("compare." + name);
-    if (value == null) throw new IllegalStateException("the script did not set compare." + name);
+    if (value == null) throw new IllegalStateException("bench/compare did not set the system property compare." + name);
     return value;
   }
 
@@ -119,7 +120,7 @@ public final class Main {
       warnings.append("THE DATA IS IN MEMORY: the results do not include the cost of fsync.\n");
     if (head.hasCache() != commit.hasCache()) {
       warnings.append(
-          "ONLY ONE SIDE HAS AN AOT CACHE: run mvn package without quorate.aot.skip.\n");
+          "ONLY ONE OF THE TWO BUILDS HAS AN AOT CACHE: run mvn package without quorate.aot.skip.\n");
     }
     return warnings.toString();
   }

@@ -44,8 +44,8 @@ final class QuorateBuild implements RunningStore {
   private List<Node> nodes = List.of();
 
   /**
-   * The cluster's directory. It is set before the cluster starts, so that nodes left running by a
-   * failed {@code quorate up} can still be stopped.
+   * The cluster's directory. The field is set before the cluster starts, so that any nodes that a
+   * failed {@code quorate up} leaves running can still be stopped.
    */
   private volatile @Nullable Path directory;
 

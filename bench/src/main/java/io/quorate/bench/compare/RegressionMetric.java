@@ -41,8 +41,8 @@ enum RegressionMetric {
   abstract double of(RoundResult round);
 
   /**
-   * Returns by how many percent HEAD's median is worse than the baseline's. The result is negative
-   * if HEAD is better.
+   * Returns the percentage by which HEAD's median is worse than the baseline commit's median. The
+   * result is negative if HEAD is better.
    */
   abstract double percentWorse(double head, double commit);
 
@@ -55,8 +55,8 @@ enum RegressionMetric {
   }
 
   /**
-   * Returns whether this metric's range (minimum to maximum) over HEAD's rounds is disjoint from
-   * its range over the baseline's rounds.
+   * Returns whether the min-max range of this metric on HEAD does not overlap its range on the
+   * baseline commit. If so, the difference is unlikely to be noise.
    */
   boolean rangesAreDisjoint(List<RoundResult> head, List<RoundResult> commit) {
     return !spread(head).overlaps(spread(commit));

@@ -33,12 +33,12 @@ sealed interface RegressionVerdict {
     }
   }
 
-  /** The benchmark case failed before all of its rounds were measured. */
+  /** The benchmark case failed before all of its measurement rounds had completed. */
   record NotMeasured(String details) implements RegressionVerdict {}
 
   /**
-   * Returns the verdict for one benchmark case. The measurement must hold HEAD's rounds first and
-   * the baseline's second.
+   * Decides whether HEAD has regressed on one benchmark case. {@code row} must hold HEAD's results
+   * first and the baseline commit's results second.
    *
    * @param threshold the regression threshold in percent
    */

@@ -42,9 +42,9 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 @Fork(2)
 public class ApplyBench {
   /**
-   * The number of records that the change log retains. The server's default is one million. This
-   * smaller value keeps the change log full and constantly trimmed from the start, as on a
-   * long-running node.
+   * The number of records to retain in the change log (the stored history of recent writes). The
+   * server's default is one million. With this smaller value, the change log is full from the
+   * start and is trimmed constantly, as on a long-running node.
    */
   @Param("100000")
   public long changes;
@@ -63,7 +63,7 @@ public class ApplyBench {
     engine.close();
   }
 
-  /** Encoded entries, as a follower reads them from its log. */
+  /** The benchmark's input: encoded Raft log entries, as a follower reads them from its log. */
   @State(Scope.Benchmark)
   public static class Log {
     private final EncodedEntries entries = new EncodedEntries();

@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Supplies one client's puts as encoded log entries. The entries are encoded before the measurement
- * and reused. Only the sequence numbers are patched on each use, which takes a few nanoseconds per
- * put.
+ * Supplies one client's puts as encoded Raft log entries. The entries are encoded before the
+ * measurement and then reused. On each reuse, only the client's request sequence numbers are
+ * overwritten, which takes a few nanoseconds per put.
  */
 final class EncodedEntries {
   private static final int PUTS = 100_000;
@@ -16,8 +16,8 @@ final class EncodedEntries {
   private static final byte ACKNOWLEDGED_TAG = 0x18;
 
   /**
-   * The encoded size of a sequence number including its tag. {@link SequenceGenerator} keeps this
-   * size constant.
+   * The size in bytes of an encoded request sequence number, including its protobuf tag. {@link
+   * SequenceGenerator} produces only numbers of this size.
    */
   private static final int NUMBER_BYTES = 6;
 
@@ -25,8 +25,9 @@ final class EncodedEntries {
     private final byte[] bytes;
 
     /**
-     * The byte offset of each operation's sequence number in its encoded entry. The highest
-     * sequence number that the client has acknowledged is encoded right after it.
+     * The byte offset of each put's request sequence number within its encoded log entry. The next
+     * field in the entry is the highest sequence number for which the client has received a
+     * response.
      */
     private final int[] offsets;
 
@@ -55,7 +56,10 @@ final class EncodedEntries {
     }
   }
 
-  /** Returns the next entry. The array is overwritten when the entry is reused. */
+  /**
+   * Returns the next encoded log entry. The returned array is reused, so a later call overwrites
+   * it.
+   */
   byte[] next() {
     var template = templates.get(nextTemplate);
     nextTemplate = nextTemplate + 1 == templates.size() ? 0 : nextTemplate + 1;

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * An engine in a temporary directory, preloaded with all keys and one session. A background thread
- * flushes it like the server's {@code StateFlusher}.
+ * A storage engine in a temporary directory, preloaded with all benchmark keys and one client
+ * session. A background thread flushes the engine to disk, as the server's {@code StateFlusher}
+ * does.
  */
 final class LoadedEngine implements AutoCloseable {
   static final long TERM = 1;

@@ -15,8 +15,8 @@ final class PutGenerator {
   private static final long SEED = 1;
 
   /**
-   * The number of distinct values. They fit in the CPU cache, like a value that was just read from
-   * a socket.
+   * The number of distinct values to put. All of them fit in the CPU cache, which is realistic
+   * because a server has just read each value from a socket.
    */
   private static final int VALUES = 1_024;
 

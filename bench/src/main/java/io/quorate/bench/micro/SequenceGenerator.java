@@ -1,11 +1,15 @@
 package io.quorate.bench.micro;
 
 /**
- * Generates the request sequence numbers of a busy client that always has two log entries in
- * flight. The operations in entry N therefore acknowledge the responses up to entry N - 2.
+ * Generates the request sequence numbers of a simulated client that always has two log entries in
+ * flight. Each request also tells the server which responses the client has received. The requests
+ * in entry N therefore confirm the responses up to entry N - 2.
  */
 final class SequenceGenerator {
-  /** The first sequence number. All numbers from here to 2^35 are encoded in five bytes. */
+  /**
+   * The first sequence number. Every number from this value up to 2^35 is encoded as a five-byte
+   * varint, so the size of an entry never changes.
+   */
   private static final long BASE = 1L << 28;
 
   private long last = BASE;
@@ -13,8 +17,8 @@ final class SequenceGenerator {
   private long acknowledged = BASE;
 
   /**
-   * Starts an entry and returns the sequence number of its first operation. The other operations
-   * are numbered consecutively.
+   * Reserves consecutive sequence numbers for the operations of the next log entry, and returns
+   * the first number.
    */
   long begin(int operations) {
     acknowledged = lastOfPrevious;
@@ -23,7 +27,10 @@ final class SequenceGenerator {
     return lastOfPrevious + 1;
   }
 
-  /** Returns the highest sequence number that the operations of the current entry acknowledge. */
+  /**
+   * Returns the highest sequence number for which the simulated client has received a response.
+   * The requests in the current log entry report this number to the server.
+   */
   long acknowledged() {
     return acknowledged;
   }

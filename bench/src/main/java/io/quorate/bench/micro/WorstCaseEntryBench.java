@@ -32,8 +32,9 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Prints the CPU time that the apply thread spends on the most expensive log entries, including
- * decoding as on a follower. Not a JMH benchmark, because each entry destroys the state it needs.
+ * Prints the CPU time that it takes to decode and apply the most expensive log entries. This is
+ * not a JMH benchmark, because an entry cannot be applied repeatedly: it deletes or overwrites the
+ * data that makes it expensive.
  */
 public final class WorstCaseEntryBench {
   private static final int WARM_UP_ROUNDS = 2;
@@ -86,10 +87,10 @@ public final class WorstCaseEntryBench {
     measure("put: 32 documents with 256 indexed strings", put("tags", 0, 32, tags));
     store(put("tags", 32, 150, tags));
     engine.flush();
-    measure("upsert: empty documents over them", put("tags", 0, 150, NONE));
-    measure("delete: one chunk of them", delete("tags", 0, 150, NONE));
+    measure("upsert: empty documents replacing indexed ones", put("tags", 0, 150, NONE));
+    measure("delete: one batch of indexed documents", delete("tags", 0, 150, NONE));
     measure(
-        "entry: a put that almost fills it, then a delete",
+        "entry: a near-maximum put followed by a delete",
         put("tags", 200, 213, tags),
         delete("tags", 60, 150, NONE));
     store(new DocumentOperation.DropCollection("tags"));
@@ -115,8 +116,8 @@ public final class WorstCaseEntryBench {
         put("c", 0, 40, lists(10, 1000, _ -> Value.newBuilder().setInteger(random.nextInt(8000)))));
     store(put("c", 40, 41, lists(250, 1000, number)));
     engine.flush();
-    measure("delete: 250 comparisons on ten lists of 1,000", delete("c", 0, 40, noMatch(10)));
-    measure("delete: 250 comparisons on a version 6 document", delete("c", 40, 41, noMatch(250)));
+    measure("delete: 250 comparisons on ten lists of 1,000 values", delete("c", 0, 40, noMatch(10)));
+    measure("delete: 250 comparisons on a document of 250,000 values", delete("c", 40, 41, noMatch(250)));
     measure("delete: 900 documents without a filter", delete("c", 0, 900, NONE));
   }
 
@@ -134,10 +135,10 @@ public final class WorstCaseEntryBench {
       store(new KvOperation.Put(key("b", i), Bytes.EMPTY, Precondition.NONE, 2, false));
     }
     engine.flush();
-    measure("revoke: a lease of 1 MiB values", new LeaseOperation.Revoke(1));
-    measure("revoke: a lease of 1,000 keys of 4 KiB", new LeaseOperation.Revoke(2));
+    measure("revoke: a lease whose keys have 1 MiB values", new LeaseOperation.Revoke(1));
+    measure("revoke: a lease with 1,000 keys of 4 KiB each", new LeaseOperation.Revoke(2));
     measure(
-        "entry: small puts over 1 MiB values",
+        "entry: small puts replacing 1 MiB values",
         IntStream.range(35, 80)
             .mapToObj(i -> new KvOperation.Put(key("a", i), Bytes.EMPTY))
             .toArray(Command[]::new));
@@ -162,8 +163,8 @@ public final class WorstCaseEntryBench {
   }
 
   /**
-   * Applies a setup command. Uses an older log entry version, which has no limit on the work done
-   * per entry.
+   * Applies a command that prepares data for a measurement. The command is encoded in an older log
+   * entry format, because the current format limits how much work one entry may do.
    */
   private void store(Command command) {
     var _ = engine.apply(1, ++index, entry(Entry.TEXT_FIELDS, command));

@@ -11,8 +11,8 @@ public final class JavaLauncher {
   private JavaLauncher() {}
 
   /**
-   * Returns a {@code java} command with the class path of {@code peer}. The caller appends the main
-   * class.
+   * Returns a {@code java} command line whose class path contains the jars of the given store. The
+   * caller appends the main class.
    */
   public static List<String> command(Peer peer, List<String> flags) {
     var command = new ArrayList<String>();
@@ -24,7 +24,10 @@ public final class JavaLauncher {
     return command;
   }
 
-  /** Returns the version in the file name of the peer's jar {@code artifact-VERSION.jar}. */
+  /**
+   * Returns the version of one of the given store's libraries, taken from the jar's file name,
+   * {@code artifact-VERSION.jar}.
+   */
   public static String version(Peer peer, String artifact) {
     return jars(peer).stream()
         .map(jar -> jar.getFileName().toString())

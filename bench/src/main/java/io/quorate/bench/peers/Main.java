@@ -44,7 +44,10 @@ public final class Main {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
   }
 
-  /** Runs all comparisons and returns the exit code, which is 1 if none produced a result. */
+  /**
+   * Benchmarks Quorate against each selected store and returns the exit code. The code is 1 if no
+   * comparison produced a result.
+   */
   private int run() throws IOException, InterruptedException {
     var output = ProgressLog.reserveStdout();
     var base = Files.createDirectories(Path.of("target", "peers").toAbsolutePath());

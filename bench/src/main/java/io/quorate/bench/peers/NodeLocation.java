@@ -30,7 +30,10 @@ public record NodeLocation(String name, Path directory, int port) {
     return List.copyOf(locations);
   }
 
-  /** Returns {@code host:port} for the port at the given 0-based offset. */
+  /**
+   * Returns one of this node's addresses as {@code host:port}. The port is the node's first port
+   * plus {@code number}.
+   */
   public String address(int number) {
     return HOST + ":" + (port + number);
   }

@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A store that takes part in {@code bench/peers}. Implementations in {@code bench/stores} are
- * loaded with {@link java.util.ServiceLoader}.
+ * A data store, such as etcd or Quorate itself, that the {@code bench/peers} script can benchmark.
+ * Implementations in {@code bench/stores} are loaded with {@link java.util.ServiceLoader}.
  */
 public interface Peer extends RunningStore {
   /**

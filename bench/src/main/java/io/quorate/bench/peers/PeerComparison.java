@@ -27,8 +27,8 @@ final class PeerComparison implements AutoCloseable {
   private boolean started;
 
   /**
-   * The runner from the comparison with the previous store. It remembers whether Quorate is already
-   * warmed up.
+   * The benchmark runner that compared Quorate with the previous store, or null before the first
+   * comparison. The runner is kept so that Quorate does not have to be warmed up again.
    */
   private @Nullable AlternatingRunner previousRunner;
 

@@ -13,8 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Quorate for the comparison. Nodes start as with {@code quorate up}, except for the choice of
- * JIT compilers, and clients are configured as in {@code quorate bench}.
+ * Runs Quorate in the benchmark against other stores. The nodes use the JVM options of {@code
+ * quorate up}, except that the JIT compilers are selectable. The clients are configured as in
+ * {@code quorate bench}.
  */
 final class QuoratePeer implements Peer {
   private final JitCompilers compilers;
@@ -61,7 +62,7 @@ final class QuoratePeer implements Peer {
     return running().status(running().node(1)).version().orElseThrow();
   }
 
-  /** Returns the highest term that any node reports, or 0 if no node responds. */
+  /** Returns the highest Raft term that any node reports, or 0 if no node responds. */
   long term() {
     return running().status().values().stream()
         .mapToLong(node -> node.raft().term())
@@ -89,7 +90,7 @@ final class QuoratePeer implements Peer {
   }
 
   private static String exitMessage(ClusterNode node) {
-    return "%s of quorate has exited; last lines of its log:\n%s"
+    return "Quorate node %s has exited; last lines of its log:\n%s"
         .formatted(node, node.log().tail(20));
   }
 

@@ -7,7 +7,10 @@ import io.quorate.bench.turns.MedianAndRange;
 import io.quorate.bench.turns.RoundResult;
 import io.quorate.json.Json;
 
-/** Formats a result as JSON, including every round. Times are in microseconds. */
+/**
+ * Formats the result of comparing Quorate with another store as JSON, including every measurement
+ * round. Times are in microseconds.
+ */
 final class ResultJson {
   private ResultJson() {}
 

@@ -19,7 +19,10 @@ import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** Formats the results as a text table of ratios, followed by a legend and notes. */
+/**
+ * Formats the benchmark results as a text table that shows Quorate's performance relative to each
+ * other store, followed by a legend and notes.
+ */
 final class ResultText {
   private static final String LEGEND =
       """

@@ -62,7 +62,8 @@ public class ServerProcesses implements AutoCloseable {
   }
 
   /**
-   * Throws {@link AssertionError} with the last lines of its log if a server process has exited.
+   * Throws {@link AssertionError} if a server process has exited. The message includes the last
+   * lines of that server's log.
    */
   public void requireAlive() {
     for (var server : servers) {

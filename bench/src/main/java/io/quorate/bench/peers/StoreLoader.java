@@ -15,12 +15,15 @@ import java.util.ServiceLoader;
  * Quorate's. It delegates to the parent only for classes that the store's jars lack.
  */
 final class StoreLoader extends URLClassLoader {
-  /** SLF4J is always loaded from the parent; otherwise the store's log output would be lost. */
+  /**
+   * The package prefix of SLF4J, which is always loaded by the parent class loader. Otherwise, the
+   * log output of the store's libraries would be lost.
+   */
   private static final String LOGGING = "org.slf4j.";
 
   /**
-   * Logback is hidden, because some libraries that detect it start logging to the user's home
-   * directory.
+   * The package prefix of Logback, which this class loader hides. Some libraries start logging to
+   * the user's home directory if they detect Logback.
    */
   private static final String LOGGING_BACKEND = "ch.qos.logback.";
 

@@ -22,7 +22,8 @@ final class ArcadeDbVectorStore implements VectorStore {
   private static final List<Integer> CANDIDATES = List.of(20, 40, 60, 80, 120, 160, 240, 320);
 
   /**
-   * The amount by which ArcadeDB's recall may fall short of the target and still count as equal.
+   * The amount by which ArcadeDB's search recall may be lower than Quorate's and still count as
+   * equal in the comparison.
    */
   private static final double RECALL_TOLERANCE = 0.003;
 

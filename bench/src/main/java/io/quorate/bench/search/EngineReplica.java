@@ -7,8 +7,9 @@ import io.quorate.server.storage.state.StateAccess;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Exposes an engine that receives no further writes as a {@link StateAccess}. Waiting for a log
- * index to be applied therefore never blocks.
+ * Adapts a storage engine that receives no further writes to the {@link StateAccess} interface, so
+ * that the benchmark can search it without a server. Waiting for a log index to be applied never
+ * blocks.
  */
 public record EngineReplica(Engine engine) implements StateAccess {
   @Override

@@ -31,8 +31,8 @@ import org.apache.lucene.search.KnnFloatVectorQuery;
 import org.apache.lucene.store.FSDirectory;
 
 /**
- * Compares single-threaded vector search through the engine, without a server, against plain Lucene
- * on the same index files.
+ * Measures the overhead of Quorate's vector search over plain Lucene. Both search the same index
+ * files on a single thread, and Quorate's storage engine is called directly, without a server.
  */
 final class EngineSearchBench {
   private static final String NAME = "documents";
@@ -40,7 +40,10 @@ final class EngineSearchBench {
   private static final int ROUNDS = 9;
   private static final int WARM_UP = 3;
 
-  /** The minimum throughput of the engine per CPU second, as a fraction of plain Lucene's. */
+  /**
+   * The benchmark's pass threshold: Quorate's storage engine must perform at least this fraction
+   * of plain Lucene's vector searches per CPU second.
+   */
   private static final double TARGET_RATIO = 0.85;
 
   /** A nearest-neighbor search to be timed. */
@@ -185,8 +188,8 @@ final class EngineSearchBench {
   }
 
   /**
-   * Searches with plain Lucene and the same number of candidates as the engine, and then reads only
-   * the keys of the top hits.
+   * Runs a vector search with plain Lucene and reads only the keys of the top hits. The search
+   * examines as many candidates as Quorate's own search does.
    */
   private int search(IndexSearcher lucene, float[] query) throws IOException {
     var found =

@@ -9,14 +9,18 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Runs the same searches with hnswlib, using the C++ program that {@code bench/search} compiles.
+ * Runs the benchmark's vector searches with the hnswlib library, through a C++ program that the
+ * {@code bench/search} script compiles.
  */
 final class HnswlibRunner {
   private static final Path PROGRAM = Path.of("target/hnswlib");
 
   private HnswlibRunner() {}
 
-  /** Prints hnswlib's recall and search time for each number of candidates. */
+  /**
+   * Prints hnswlib's recall and search time for several sizes of the HNSW candidate list ({@code
+   * ef}).
+   */
   static void measure(VectorDataSet corpus) throws IOException, InterruptedException {
     var process =
         new ProcessBuilder(
@@ -46,8 +50,9 @@ final class HnswlibRunner {
   }
 
   /**
-   * Prints one output line of the program, which holds the number of candidates, the microseconds
-   * per search, and the hits of all queries.
+   * Parses one output line of the hnswlib program and prints its recall and search time. The line
+   * contains the number of search candidates, the microseconds per search, and the hits of all
+   * queries.
    */
   private static void print(VectorDataSet corpus, String line) {
     var numbers = Arrays.stream(line.split(" ")).map(Integer::valueOf).toList();

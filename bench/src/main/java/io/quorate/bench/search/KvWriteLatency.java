@@ -13,8 +13,8 @@ import java.util.stream.LongStream;
  */
 final class KvWriteLatency {
   /**
-   * The maximum factor by which vector operations may increase the p99 latency of key-value writes
-   * over the baseline.
+   * The maximum factor by which concurrent vector operations may increase the p99 latency of
+   * key-value writes before the benchmark fails.
    */
   private static final double MAX_SLOWDOWN = 2;
 

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Runs a three-node Quorate cluster with both JIT compilers enabled, as in production. */
+/**
+ * Runs a three-node Quorate cluster with both the C1 and C2 JIT compilers enabled, as in
+ * production.
+ */
 final class QuorateVectorStore implements VectorStore {
   private static final int BATCH_SIZE = 250;
   private static final int HEAP_MIB = 512;
@@ -87,7 +90,8 @@ final class QuorateVectorStore implements VectorStore {
   }
 
   /**
-   * Returns whether the nodes reuse their indexes after a clean shutdown and after {@code kill -9}.
+   * Restarts the nodes, once after a clean shutdown and once after {@code kill -9}, and returns
+   * whether they reused their vector indexes instead of rebuilding them.
    */
   boolean reusesIndexes(VectorDataSet corpus) throws Exception {
     inserted.drop();

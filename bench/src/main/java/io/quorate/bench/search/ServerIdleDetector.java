@@ -5,11 +5,15 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects from a store's CPU usage when it has finished all background work on its vector index,
- * including segment merges and the check for vectors that graph searches cannot reach.
+ * Detects when a store has finished building its vector index in the background, by waiting for
+ * the store's CPU usage to drop. The background work includes merging index segments and checking
+ * that every vector is reachable in the HNSW graph.
  */
 final class ServerIdleDetector {
-  /** The sampling window. It is longer than the pause between two indexing steps. */
+  /**
+   * The period over which CPU usage is averaged. The period is longer than the pauses in the
+   * server's background indexing, so that a pause is not mistaken for completion.
+   */
   private static final Duration WINDOW = Duration.ofSeconds(8);
 
   /**
@@ -21,8 +25,8 @@ final class ServerIdleDetector {
   private ServerIdleDetector() {}
 
   /**
-   * Blocks until the CPU time that {@code cpu} reports, in nanoseconds, grows more slowly than the
-   * idle threshold.
+   * Blocks until the server's CPU usage drops below the idle threshold. {@code cpu} supplies the
+   * server's cumulative CPU time in nanoseconds.
    */
   static void await(LongSupplier cpu) {
     long[] since = {System.nanoTime(), cpu.getAsLong()};

@@ -23,7 +23,10 @@ final class VectorDataSet {
   private static final long SEED = 1;
   private static final int QUERIES = 1_000;
 
-  /** A search function that returns the numbers of the {@link #K} nearest vectors. */
+  /**
+   * A search function that returns the positions, in the data set, of the {@link #K} vectors
+   * nearest to a query.
+   */
   interface Finder {
     List<Integer> nearest(float[] query) throws Exception;
   }
@@ -32,8 +35,8 @@ final class VectorDataSet {
   final List<float[]> queries;
 
   /**
-   * For each query, the score of its K-th nearest neighbor. Any vector with at least this score is
-   * a correct result.
+   * The similarity score of each query's K-th nearest neighbor. When recall is computed, any
+   * vector with at least this score counts as a correct result.
    */
   final float[] minScores = new float[QUERIES];
 

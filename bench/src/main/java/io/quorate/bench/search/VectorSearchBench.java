@@ -23,7 +23,7 @@ public final class VectorSearchBench {
 
   private static final double TARGET_INSERT_RATIO = 2;
 
-  /** One call to a store. Each call receives a unique number. */
+  /** A search or insert to benchmark. Each invocation is passed a unique sequence number. */
   private interface Operation {
     void run(VectorStore store, int number) throws Exception;
   }

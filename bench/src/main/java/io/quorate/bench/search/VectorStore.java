@@ -12,11 +12,15 @@ interface VectorStore extends AutoCloseable {
   /** Bulk-loads the vectors. The store may build its index afterward. */
   void load(List<float[]> vectors) throws Exception;
 
-  /** Returns the numbers of the {@link VectorDataSet#K} nearest vectors. */
+  /**
+   * Returns the IDs of the {@link VectorDataSet#K} stored vectors that are nearest to the given
+   * vector.
+   */
   List<Integer> nearest(float[] vector) throws Exception;
 
   /**
-   * Inserts a vector into a second indexed collection, and blocks until the insert is acknowledged.
+   * Inserts a vector and blocks until the insert is acknowledged. The vector goes into an indexed
+   * collection that is separate from the bulk-loaded vectors.
    */
   void insert(int number, float[] vector) throws Exception;
 

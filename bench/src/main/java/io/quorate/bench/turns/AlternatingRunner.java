@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Measures two running stores in alternating rounds. */
+/**
+ * Benchmarks two running stores in alternating rounds, so that changes in the machine's speed
+ * affect both stores equally.
+ */
 public final class AlternatingRunner {
   /**
-   * The maximum warm-up time in seconds for a store whose server is not JIT-compiled, so that only
-   * its Java client needs to warm up.
+   * The maximum warm-up time in seconds for a store with a native server, such as etcd. A short
+   * warm-up is enough, because only the store's Java client needs JIT compilation.
    */
   private static final int CLIENT_WARM_UP_SECONDS = 45;
 
@@ -58,7 +61,8 @@ public final class AlternatingRunner {
   }
 
   /**
-   * Starts a store in a subdirectory of {@code directory} named after it, and preloads its keys.
+   * Starts a store and preloads the benchmark keys. The store keeps its data in a subdirectory of
+   * {@code directory} that has the store's name.
    */
   public static void start(RunningStore store, Path directory)
       throws IOException, InterruptedException {

@@ -14,8 +14,8 @@ public final class BenchArguments {
   private static final int MAX_SECONDS = 3_600;
 
   /**
-   * The directory from which the script was invoked. Relative paths resolve against it, because the
-   * script changes to its own directory.
+   * The directory from which the user invoked the benchmark script. Relative paths in options are
+   * resolved against this directory, because the script changes the working directory.
    */
   private static final Path CALLER_DIRECTORY = Path.of(System.getProperty("bench.caller", ""));
 

@@ -36,7 +36,8 @@ public enum BenchmarkCase {
   }
 
   /**
-   * Returns the row with the given name. Throws {@link IllegalArgumentException} if there is none.
+   * Returns the benchmark case with the given name, such as {@code put-256}. Throws {@link
+   * IllegalArgumentException} if the name is unknown.
    */
   public static BenchmarkCase of(String label) {
     for (var row : values()) {
@@ -62,7 +63,10 @@ public enum BenchmarkCase {
     return callers;
   }
 
-  /** Returns whether each caller uses a separate client. */
+  /**
+   * Returns whether each concurrent caller in this benchmark case uses its own client instead of a
+   * shared client.
+   */
   public boolean separate() {
     return separate;
   }

@@ -7,12 +7,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * User plus system CPU time in nanoseconds, either cumulative or over an interval. The kernel
- * counts it in ticks of 10 ms.
+ * CPU times (user plus system) in nanoseconds, either cumulative or over an interval. The kernel
+ * counts CPU time in ticks of 10 ms.
  *
  * @param servers the CPU time of the nodes of the store being measured
- * @param client the CPU time of this process
- * @param idleStore the CPU time of the nodes of the idle store
+ * @param client the CPU time of this process, which generates the load
+ * @param idleStore the CPU time of the nodes of the other store in the comparison, which is idle
+ * meanwhile
  * @param machine the CPU time of the whole machine, including interrupts
  */
 record CpuTimes(long servers, long client, long idleStore, long machine) {
@@ -53,8 +54,8 @@ record CpuTimes(long servers, long client, long idleStore, long machine) {
   }
 
   /**
-   * Returns the CPU time of a process, or 0 if it has exited, in which case its parent accounts for
-   * the time.
+   * Returns the CPU time of a process. Returns 0 if the process has exited, because the kernel
+   * then adds that time to the parent's total.
    */
   private static long nanos(ProcessHandle process) {
     try {

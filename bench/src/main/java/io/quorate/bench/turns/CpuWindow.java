@@ -14,7 +14,10 @@ final class CpuWindow implements Consumer<PerSecondSample> {
   private @Nullable CpuTimes begin;
   private @Nullable CpuTimes end;
 
-  /** Creates a window from the end of second {@code first} to the end of second {@code last}. */
+  /**
+   * Creates a sampler that measures CPU time between two points of a load run: the end of second
+   * {@code first} and the end of second {@code last}.
+   */
   CpuWindow(List<ProcessHandle> measured, List<ProcessHandle> waiting, int first, int last) {
     this.measured = measured;
     this.waiting = waiting;
@@ -28,12 +31,15 @@ final class CpuWindow implements Consumer<PerSecondSample> {
     if (second.number() == last) end = CpuTimes.now(measured, waiting);
   }
 
-  /** Returns the CPU time used within the window. The run must have completed. */
+  /**
+   * Returns the CPU time used during the measured part of the load run. The run must have
+   * completed.
+   */
   CpuTimes used() {
     var before = begin;
     var after = end;
     if (before == null || after == null)
-      throw new IllegalStateException("the run ended before the measurement did");
+      throw new IllegalStateException("the load run ended before the final CPU time sample was taken");
     return after.since(before);
   }
 }

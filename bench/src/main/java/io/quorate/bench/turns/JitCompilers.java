@@ -4,13 +4,19 @@ import java.util.List;
 
 /** The JIT compilers that the Quorate nodes use; see {@code docs/design/009}. */
 public enum JitCompilers {
-  /** C1 only, as with {@code quorate up}. */
+  /** Only the C1 compiler is enabled, as in nodes started by {@code quorate up}. */
   FIRST,
 
-  /** C1 and C2, as recommended for long-running nodes. C2 pays off only after minutes of load. */
+  /**
+   * Both C1 and C2 are enabled, as recommended for long-running nodes. C2 pays off only after
+   * minutes of load.
+   */
   BOTH;
 
-  /** Returns the JVM flags to append to those of {@code quorate up}. */
+  /**
+   * Returns the JVM flags that select these compilers. Append them to the default flags that
+   * {@code quorate up} uses.
+   */
   public List<String> flags() {
     return switch (this) {
       case FIRST -> List.of();

@@ -5,11 +5,11 @@ import io.quorate.harness.load.OperationKind;
 /** The type of operation that a benchmark case performs. */
 public enum OperationType {
   PUT,
-  /** A linearizable read from the node that the store uses by default. */
+  /** A linearizable read, sent to whichever node the store's client chooses by default. */
   GET,
   /**
-   * A lease read from the leader, which is linearizable except around leader changes and process
-   * pauses.
+   * A read that the leader serves locally under its leader lease. Such a read is linearizable,
+   * except around leader changes and process pauses.
    */
   GET_LEASE,
   /** A linearizable read from a follower. */

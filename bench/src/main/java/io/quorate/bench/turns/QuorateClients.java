@@ -46,9 +46,10 @@ public final class QuorateClients {
   }
 
   /**
-   * Makes the client run callbacks on its I/O thread, so that the requests that follow one batch of
-   * responses are sent as one batch. The connection string has no such option, and the builder
-   * method's name differs between commits, so the method is looked up by its parameter type.
+   * Makes the client run callbacks on its I/O thread, so that requests issued from the callbacks
+   * are batched together. The connection string has no such option, and the name of the builder
+   * method differs between the commits being compared. The method is therefore found by
+   * reflection, using its parameter type.
    */
   private static void runCallbacksInline(QuorateClientBuilder builder) {
     var setter =

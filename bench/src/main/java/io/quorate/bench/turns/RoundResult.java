@@ -7,14 +7,15 @@ import java.io.Serializable;
 import java.util.List;
 
 /**
- * One measurement of one store.
+ * The result of one measurement round on one store.
  *
  * @param number the 1-based round number
  * @param p50 the median latency; all latencies are in microseconds
  * @param serverCpu the CPU time of all nodes, in microseconds per operation
  * @param clientCpu the CPU time of the load generator, in microseconds per operation
- * @param idleStoreCores the average number of cores that the idle store's nodes used
- * @param restCores the average number of cores that everything else used
+ * @param idleStoreCores the average number of cores used by the other store in the comparison,
+ * which was idle during this round
+ * @param restCores the average number of cores used by everything else on the machine
  */
 public record RoundResult(
     int number,

@@ -3,7 +3,7 @@ package io.quorate.bench.turns;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** Formats statistics over rounds for text reports. */
+/** Formats statistics of benchmark rounds, such as the median throughput, for text reports. */
 public final class RoundsText {
   private RoundsText() {}
 

@@ -31,7 +31,10 @@ public interface RunningStore extends AutoCloseable {
   /** Returns the processes of the store's nodes. */
   List<ProcessHandle> processes();
 
-  /** Throws {@link AssertionError} with the last lines of a node's log if that node has exited. */
+  /**
+   * Throws {@link AssertionError} if a node has exited. The message includes the last lines of
+   * that node's log.
+   */
   void requireAlive();
 
   @Override

@@ -20,15 +20,19 @@ public final class StandardLoad implements LoadDriver {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The seconds of unmeasured load at the start of every round, needed because the store was idle
-   * while the other store was measured.
+   * The number of seconds at the start of each round that are not measured. The store needs this
+   * time to reach a steady state, because it was idle while the other store in the comparison was
+   * measured.
    */
   private static final int SETTLE_SECONDS = 2;
 
   private final ClientPool clients;
   private final BenchmarkCase row;
 
-  /** Creates a load that takes ownership of the clients and closes them. */
+  /**
+   * Creates a load driver for the benchmark case. Closing the driver also closes the given
+   * clients.
+   */
   public StandardLoad(ClientPool clients, BenchmarkCase row) {
     this.clients = clients;
     this.row = row;

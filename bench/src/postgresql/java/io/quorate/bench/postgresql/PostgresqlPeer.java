@@ -146,8 +146,9 @@ public final class PostgresqlPeer extends ServerProcesses implements Peer {
   }
 
   /*
-   * The server runs one transaction at a time per connection, and each waits for the disk and the
-   * standbys. One connection per caller lets transactions share an fsync through group commit.
+   * PostgreSQL runs one transaction at a time per connection, and each transaction waits for the
+   * disk and the standbys. Giving each caller its own connection lets transactions share an fsync
+   * through group commit.
    */
   @Override
   public ClientPool clients(BenchmarkCase row) throws IOException {

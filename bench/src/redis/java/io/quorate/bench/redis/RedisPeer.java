@@ -122,9 +122,9 @@ public final class RedisPeer extends ServerProcesses implements Peer {
   }
 
   /*
-   * WAIT blocks its connection, and the server reads no later commands from it. Each caller that
-   * uses WAIT therefore gets its own connection, which is the best case for Redis. All other
-   * callers share one connection, as Lettuce recommends.
+   * Redis' WAIT command blocks its connection, so the server processes no later commands from that
+   * connection. Each caller that uses WAIT therefore gets its own connection, which is the best
+   * case for Redis. All other callers share one connection, as the Lettuce client recommends.
    */
   @Override
   public ClientPool clients(BenchmarkCase row) {

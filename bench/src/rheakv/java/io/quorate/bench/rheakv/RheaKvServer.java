@@ -17,8 +17,8 @@ public final class RheaKvServer {
   static final String CLUSTER = "bench";
 
   /**
-   * The listen address. It is duplicated here because Quorate's classes are not on the node's class
-   * path.
+   * The listen address. The constant is duplicated here because Quorate's classes are not on the
+   * class path of the RheaKV server process.
    */
   private static final String HOST = "127.0.0.1";
 

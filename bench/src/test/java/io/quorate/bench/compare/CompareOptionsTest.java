@@ -56,7 +56,7 @@ class CompareOptionsTest {
     assertRejected("--warm-up must be between 0 and 3,600; got \"-1\"", "a", "--warm-up", "-1");
     for (var loss : List.of("", "-1", "100", "NaN", "1e1", "much")) {
       assertRejected(
-          "--loss must be a percentage from 0 to less than 100; got", "a", "--loss", loss);
+          "--loss must be a percentage that is at least 0 and less than 100; got", "a", "--loss", loss);
     }
     assertRejected(
         "--json must be a file in an existing directory", "a", "--json", "/nowhere/out.json");

@@ -20,8 +20,8 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 
 /**
- * Runs a three-node ZooKeeper ensemble. Each node uses port offset 0 for clients, 1 for peers and 2
- * for elections.
+ * Runs a three-node ZooKeeper ensemble. Each node uses three consecutive ports: for clients, for
+ * peers and for leader election.
  */
 public final class ZooKeeperPeer extends ServerProcesses implements Peer {
   private static final int SESSIONS = 16;

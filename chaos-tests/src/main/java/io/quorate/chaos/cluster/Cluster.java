@@ -89,8 +89,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Replaces {@link #client} with a new client that has no cached cluster state. Needed after the
-   * cluster was bootstrapped again or its nodes changed addresses.
+   * Replaces the shared {@link #client} with a new client, which has no cached information about
+   * the cluster. Call this method after bootstrapping the cluster again or changing the addresses
+   * of its nodes.
    */
   public Cluster recreateClient() {
     client.close();
@@ -103,7 +104,10 @@ public final class Cluster implements AutoCloseable {
     return QuorateClient.builder().endpoints(nodes.stream().map(ClusterNode::address).toList());
   }
 
-  /** Returns the local status of each node that responds. */
+  /**
+   * Asks each node for its own status, and returns the responses. Nodes that do not respond are
+   * omitted.
+   */
   public Map<ClusterNode, NodeStatus> status() {
     return poller.poll();
   }
@@ -119,7 +123,9 @@ public final class Cluster implements AutoCloseable {
     return poller.describe();
   }
 
-  /** Returns the leader, blocking until one is elected and ready. */
+  /**
+   * Returns the leader, blocking until a leader has been elected and is ready to accept writes.
+   */
   public ClusterNode leader() {
     return Await.value("there is a leader", TIMEOUT, this::readyLeader, this::describe);
   }
@@ -140,7 +146,9 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
-  /** Waits until a node other than the given one is the ready leader. */
+  /**
+   * Waits until a node other than {@code oldLeader} is the leader and is ready to accept writes.
+   */
   public void awaitOtherLeader(ClusterNode oldLeader) {
     Await.until(
         "a node other than " + oldLeader + " is the leader",
@@ -150,8 +158,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Returns the ready leader of the highest term that any node reports, or empty if no such leader
-   * responds.
+   * Returns the leader of the highest Raft term that any node reports. Returns empty if that
+   * leader does not respond or is not yet ready to accept writes.
    */
   public Optional<ClusterNode> readyLeader() {
     var status = status();
@@ -253,8 +261,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Registers an action to run after the processes have exited and before their directories are
-   * deleted.
+   * Registers a cleanup action that runs when the cluster is closed, after the server processes
+   * have exited and before their directories are deleted.
    */
   public void onClose(Runnable cleanup) {
     cleanups.add(cleanup);

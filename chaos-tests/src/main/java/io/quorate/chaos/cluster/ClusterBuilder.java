@@ -31,8 +31,8 @@ public final class ClusterBuilder {
   private final Map<String, String> settings = new LinkedHashMap<>();
 
   /**
-   * Patterns of log errors that do not fail a test. The default entry matches the error that Ratis
-   * logs when a shutdown interrupts a full sync.
+   * The patterns of logged errors that do not fail a test. The default pattern matches the error
+   * that Apache Ratis logs when a shutdown interrupts a snapshot transfer.
    */
   private final List<Pattern> allowedErrors =
       new ArrayList<>(List.of(Pattern.compile("InstallSnapshot.* shutting down")));
@@ -53,11 +53,11 @@ public final class ClusterBuilder {
     // Shrink the ballast file (disk space that a node reserves for when its disk fills up). At its
     // default size, it would account for most of a test's disk writes.
     settings.put("disk.ballast_bytes", "1MiB");
-    // Expire abandoned scans quickly, because the leak check after each test has to wait until
-    // their snapshots are released.
+    // Expire the cursors of abandoned scans quickly. Each cursor holds a read snapshot, and the
+    // resource leak check after each test waits until all snapshots are released.
     settings.put("reads.cursor_timeout", "10s");
-    // Disable the nodes' JVM warm-up. Nodes restart often in these tests, so it would only waste
-    // CPU time.
+    // Disable the JIT warm-up that each node runs at startup. Nodes restart often in these tests,
+    // so the warm-up would only waste CPU time.
     settings.put("election.warm_up", "false");
   }
 
@@ -67,7 +67,10 @@ public final class ClusterBuilder {
     return this;
   }
 
-  /** Sets the number of extra nodes, which are neither started nor listed as initial members. */
+  /**
+   * Sets the number of spare nodes, which a test can add to the cluster later. Spare nodes are not
+   * started with the cluster and are not initial members.
+   */
   public ClusterBuilder laterNodes(int count) {
     laterNodes = count;
     return this;
@@ -85,8 +88,8 @@ public final class ClusterBuilder {
   }
 
   /**
-   * Sets the configuration preset. The default is {@code ci}, which has long timeouts; use {@code
-   * lan} if timing matters to the test.
+   * Selects the nodes' configuration preset (a named set of defaults). The default is {@code ci},
+   * which has long timeouts; use {@code lan} if timing matters to the test.
    */
   public ClusterBuilder preset(String value) {
     preset = value;
@@ -257,8 +260,8 @@ public final class ClusterBuilder {
       TestLog.line("last lines of %s (%s):", node, node.log().path());
       System.out.println(node.log().tail(TAIL_LINES));
     }
-    // Request thread dumps, which show where a hung node is blocked. They are written to the node
-    // logs, which are kept after a failure.
+    // Request thread dumps, which show where a hung node is blocked. Each dump goes to the node's
+    // log file, which is kept after a failure.
     cluster.nodes().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
     cluster.close();
   }

@@ -77,8 +77,8 @@ public final class ClusterNode {
   }
 
   /**
-   * Returns the directory of the node's replication group, which holds the log, the state and
-   * incoming transfers.
+   * Returns the directory that holds this node's Raft log, its state machine data, and any
+   * snapshot that it is receiving.
    */
   public Path group() {
     try (var groups = Files.list(data().resolve("groups"))) {
@@ -150,12 +150,14 @@ public final class ClusterNode {
     paused = false;
   }
 
-  /** Sets the program that the node runs from its next start. */
+  /** Sets the server program to run the next time this node is started. */
   public void setProgram(ServerProgram other) {
     program = other;
   }
 
-  /** Assigns new ports, which take effect at the next start. The node must be stopped. */
+  /**
+   * Assigns new ports to this node, which it uses from its next startup. The node must be stopped.
+   */
   public void move() {
     requireStopped();
     direct.close();

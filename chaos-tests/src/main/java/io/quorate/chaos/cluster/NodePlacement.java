@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Assigns network locations to the nodes of a cluster. */
 public interface NodePlacement {
-  /** Runs all nodes on the loopback interface, with a block of ten free ports each. */
+  /** Runs all nodes on the loopback interface, and gives each node a block of ten free ports. */
   NodePlacement LOOPBACK = number -> new Location("127.0.0.1", PortAllocator.block(), List.of());
 
   /** Allocates the location of the node with the given 1-based number. */

@@ -18,13 +18,13 @@ import java.util.List;
 record ResourceLeakCheck(double views, double pinned, double threads) {
   /**
    * The highest thread count that is not reported as a leak. An idle node has 90 to 130 threads,
-   * depending on which thread pools it has used. Each leaked pool adds about ten.
+   * depending on which thread pools it has used. Each leaked thread pool adds about ten threads.
    */
   private static final int MAX_THREADS = 200;
 
   /**
-   * How long to wait for a node to release its resources. An abandoned scan keeps its snapshot for
-   * 10 s, as configured in {@link ClusterBuilder}.
+   * How long to wait for a node to release its threads and read snapshots. This must exceed the 10
+   * s for which an abandoned scan keeps its snapshot, as configured in {@link ClusterBuilder}.
    */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(60);
 
@@ -44,12 +44,12 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
   }
 
   /**
-   * Blocks until one node has no leaked resources, according to its {@code metrics} in the
-   * Prometheus text format.
+   * Blocks until the given node's metrics, which {@code metrics} supplies in the Prometheus text
+   * format, show no leaked threads or read snapshots.
    */
   static void awaitNone(String node, Await.Probe<String> metrics, Duration timeout) {
     Await.until(
-        node + " holds no view of its state and at most " + MAX_THREADS + " threads",
+        node + " holds no views (read snapshots) and has at most " + MAX_THREADS + " threads",
         timeout,
         () -> parse(metrics.call()).isClean(),
         () -> describe(metrics));

@@ -22,7 +22,10 @@ public record ServerProgram(
     arguments = List.copyOf(arguments);
   }
 
-  /** Returns the standard server of another build. */
+  /**
+   * Returns a program that runs the unmodified server from the given jar, such as the jar of an
+   * earlier version.
+   */
   public static ServerProgram of(Path jar) {
     return new ServerProgram(Optional.of(jar), Optional.empty(), RELEASED.main, List.of());
   }

@@ -31,8 +31,8 @@ public final class SingleNodeClient implements AutoCloseable {
   private final ManagedChannel channel;
 
   /**
-   * The result of a read: the value, if the key exists, and the response header that describes its
-   * freshness.
+   * The result of a read: the value, if the key exists, and the response header, which reports how
+   * up to date the value is.
    */
   public record ReadResult(Optional<String> value, ResponseHeader evidence) {}
 
@@ -54,7 +54,10 @@ public final class SingleNodeClient implements AutoCloseable {
         reply.getHeader());
   }
 
-  /** Writes a key without a session. The write may be applied even if the call fails. */
+  /**
+   * Writes a key without a client session, so retries are not deduplicated. The write may be
+   * applied even if the call fails.
+   */
   public WriteReply put(String key, String value, Duration timeout) {
     return stub(timeout)
         .write(

@@ -5,17 +5,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compares the state digests that the nodes report.
+ * Checks that nodes have identical data by comparing the digests (hashes of the state machine's
+ * data) that they report.
  *
  * @param <N> the type that identifies a node
  */
 record StateDigestCheck<N>(Map<N, NodeStatus> status, List<N> expected) {
 
   /**
-   * Returns whether all expected nodes responded, have applied the same entries, and report the
-   * same digest.
+   * Returns whether all expected nodes responded, have applied the same log entries, and report
+   * the same digest of their data.
    *
-   * @throws AssertionError if two digests at the same index differ, which waiting cannot resolve
+   * @throws AssertionError if two nodes report different digests at the same log index, which
+   * means that their data has diverged
    */
   boolean areEqual() {
     var first = status.values().stream().findFirst();

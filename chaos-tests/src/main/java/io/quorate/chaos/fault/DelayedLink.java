@@ -77,8 +77,8 @@ final class DelayedLink implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Creates the devices {@code left} and {@code right}. A frame sent to one device leaves the other
-   * after {@code delay} plus a random time of up to {@code jitter}.
+   * Creates two TAP devices, named {@code left} and {@code right}. A frame that is sent to one
+   * device comes out of the other after {@code delay} plus a random time of up to {@code jitter}.
    */
   DelayedLink(String left, String right, Duration delay, Duration jitter, SplittableRandom random) {
     this.delayNanos = delay.toNanos();
@@ -113,7 +113,7 @@ final class DelayedLink implements AutoCloseable {
         deliver();
       }
     } catch (Throwable e) {
-      throw new AssertionError("the delay line failed to forward a frame", e);
+      throw new AssertionError("the simulated slow network link failed to forward an Ethernet frame", e);
     }
   }
 
@@ -156,7 +156,7 @@ final class DelayedLink implements AutoCloseable {
         var _ = (int) CLOSE.invoke(device);
       }
     } catch (Throwable e) {
-      throw new AssertionError("cannot stop the delay line", e);
+      throw new AssertionError("cannot stop the simulated slow network link", e);
     } finally {
       memory.close();
     }

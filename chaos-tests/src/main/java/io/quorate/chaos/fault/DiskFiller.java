@@ -33,7 +33,7 @@ final class DiskFiller {
         // Keep writing until the disk is full.
       }
     } catch (IOException e) {
-      // No room is left for a block of this size.
+      // The disk has no room for another block of this size.
     }
   }
 

@@ -11,7 +11,7 @@ public final class FaultInjectionPrivileges {
   public static Optional<String> missingForNetworks() {
     if (!inLab()) {
       return Optional.of(
-          "the JVM is not running in a private namespace; start it with lab/bin/java");
+          "the JVM is not running in its own Linux namespaces; start it with lab/bin/java");
     }
     return missingTool("ip").or(() -> missingTool("nft"));
   }
@@ -20,7 +20,7 @@ public final class FaultInjectionPrivileges {
   public static Optional<String> missingForMounts() {
     if (!inLab()) {
       return Optional.of(
-          "the JVM is not running in a private namespace; start it with lab/bin/java");
+          "the JVM is not running in its own Linux namespaces; start it with lab/bin/java");
     }
     return Shell.isRoot() ? Optional.empty() : Optional.of("not running as root");
   }

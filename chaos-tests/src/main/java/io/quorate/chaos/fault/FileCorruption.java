@@ -16,8 +16,8 @@ public final class FileCorruption {
   private FileCorruption() {}
 
   /**
-   * Flips one bit per 2 KiB in the first half of the largest matching file under {@code directory},
-   * and returns the file.
+   * Corrupts the largest file under {@code directory} whose name matches {@code name}, and returns
+   * that file. One bit is flipped every 2 KiB in the first half of the file.
    */
   public static Path flipBytes(Path directory, Pattern name) throws IOException {
     var file = largest(directory, name);
@@ -36,8 +36,9 @@ public final class FileCorruption {
   }
 
   /**
-   * Flips one bit in the middle of the written part of the newest matching log file under {@code
-   * directory}, so that intact records follow the corrupt one. Returns the file.
+   * Corrupts the newest log file under {@code directory} whose name matches {@code name}, and
+   * returns that file. One bit is flipped in the middle of the written data, so that intact
+   * records follow the corrupt record.
    */
   public static Path flipWritten(Path directory, Pattern name) throws IOException {
     var file = newest(directory, name);
@@ -52,9 +53,9 @@ public final class FileCorruption {
   }
 
   /**
-   * Simulates a torn write after the last record of the newest matching log file: one sector is
-   * missing and a later sector is written, as a crash during a write can leave them. Returns the
-   * file.
+   * Simulates a torn write at the end of the newest log file whose name matches {@code name}, and
+   * returns that file. After the last record, one sector is left empty and a later sector contains
+   * data, as can happen after a crash during a write.
    */
   public static Path tearTail(Path directory, Pattern name) throws IOException {
     var file = newest(directory, name);

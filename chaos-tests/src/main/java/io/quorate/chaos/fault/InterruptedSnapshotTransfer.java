@@ -7,8 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures how much of an interrupted full sync a killed node had received. It reads the node's
- * disk, because a status queried before the kill may be out of date by the time the node dies.
+ * Measures how much of a snapshot a node had received when it was killed during the transfer. The
+ * size is read from the node's disk, because a status queried before the kill may be out of date
+ * by the time the node dies.
  */
 public final class InterruptedSnapshotTransfer {
   /** The suffix of a file that has not been received completely. */
@@ -16,7 +17,10 @@ public final class InterruptedSnapshotTransfer {
 
   private InterruptedSnapshotTransfer() {}
 
-  /** Returns the number of bytes received, or 0 if no file is partially received. */
+  /**
+   * Returns the number of snapshot bytes that the node has received, or 0 if its disk has no
+   * partially received file.
+   */
   public static long bytes(ClusterNode node) {
     var transfers = node.group().resolve("transfer");
     if (!Files.isDirectory(transfers)) {

@@ -78,8 +78,8 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   /**
-   * Freezes the file system. Every write blocks until it is thawed, and so does any attempt to kill
-   * a process that is writing.
+   * Freezes the file system. Every write blocks until the file system is thawed. A process that is
+   * blocked in such a write cannot be killed until then.
    */
   public void freeze() {
     Shell.script("fsfreeze -f '" + directory + "'");
@@ -95,7 +95,7 @@ public final class LoopDisk implements AutoCloseable {
 
   /**
    * Limits the rate at which a process can write to this disk. An fsync blocks until the throttled
-   * writes complete, and so does any attempt to kill the process.
+   * writes complete, and the process cannot be killed in the meantime.
    */
   public void slowDown(long pid, long bytesPerSecond) {
     var group = new ResourceLimit("blkio");
@@ -128,8 +128,8 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   /**
-   * Remounts the disk after {@link #cutPower}, with the data that survived. No process may have a
-   * file on the disk open.
+   * Remounts the disk after {@link #cutPower}, with the data that survived. All files on the disk
+   * must have been closed.
    */
   public void restorePower() {
     Shell.script("umount '" + directory + "'");

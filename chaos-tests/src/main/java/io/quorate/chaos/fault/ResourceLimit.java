@@ -16,7 +16,7 @@ public final class ResourceLimit implements AutoCloseable {
   private final Path parent;
 
   /**
-   * Creates a group with no limit.
+   * Creates a cgroup that has no limit yet.
    *
    * @param controller the cgroup controller, {@code blkio} or {@code cpu}
    */
@@ -29,7 +29,7 @@ public final class ResourceLimit implements AutoCloseable {
     }
   }
 
-  /** Returns whether this machine allows creating groups that have the given control file. */
+  /** Returns whether this process can create cgroups that have the given control file. */
   static boolean isPossible(String controller, String file) {
     if (!Files.isWritable(CGROUP_ROOT.resolve(controller).resolve("cgroup.procs"))) {
       return false;
@@ -43,7 +43,7 @@ public final class ResourceLimit implements AutoCloseable {
 
   /**
    * Writes {@code value} to a control file such as {@code cpu.cfs_quota_us}, and moves a process
-   * with all its threads into the group. Closes the group on failure.
+   * with all its threads into this cgroup. Deletes the cgroup on failure.
    */
   public void limit(long pid, String file, String value) {
     try {
@@ -64,7 +64,7 @@ public final class ResourceLimit implements AutoCloseable {
     Files.writeString(file, value);
   }
 
-  /** Moves the processes back to the parent group and deletes this group. */
+  /** Moves the limited processes back to the parent cgroup and deletes this cgroup. */
   @Override
   public void close() {
     try {

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * Writes incorrect data into a node's state while keeping the files valid, as a bug or a manual
- * edit would.
+ * Writes incorrect data into a stopped node's database without corrupting the database files, as a
+ * bug or a manual edit would.
  */
 public final class StateTampering {
   /** The offset of the version in a key's stored record; see {@link io.quorate.store.Keyspace}. */
@@ -21,9 +21,9 @@ public final class StateTampering {
   private StateTampering() {}
 
   /**
-   * Raises the version of a key in the state of a stopped node.
+   * Increases the version number of a key in the database of a stopped node.
    *
-   * @param group the directory of the node's replication group
+   * @param group the directory that holds the node's Raft log and state machine data
    */
   public static void raiseVersion(Path group, String key) {
     change(group, key, VERSION_OFFSET);

@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A virtual network with one namespace per node, joined by a bridge in this JVM's namespace. Test
- * clients can therefore reach every node during any partition between nodes. Partitions and packet
- * loss also affect established connections.
+ * A virtual network that runs each node in its own network namespace. A bridge in the test JVM's
+ * namespace connects the nodes, so test clients can reach every node even while the nodes are
+ * partitioned from each other. Partitions and packet loss also affect established connections.
  */
 public final class VirtualNetwork implements NodePlacement, AutoCloseable {
   private static final String SUBNET = "10.77.0.";
@@ -167,8 +167,8 @@ public final class VirtualNetwork implements NodePlacement, AutoCloseable {
   }
 
   /**
-   * Drops the responses that a port of {@code node} sends to clients in this JVM. Their requests
-   * still arrive.
+   * Drops the responses that {@code node} sends from the given port to clients in this JVM. The
+   * clients' requests still reach the node.
    */
   public void dropResponses(ClusterNode node, int port) {
     nft(

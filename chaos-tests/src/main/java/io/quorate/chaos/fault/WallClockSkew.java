@@ -27,7 +27,7 @@ public final class WallClockSkew {
     this.library = library;
   }
 
-  /** Compiles the library into {@code directory}. */
+  /** Compiles the clock-skewing library ({@code lab/skewclock.c}) into {@code directory}. */
   public static WallClockSkew compile(Path directory) throws IOException {
     Files.createDirectories(directory);
     var library = directory.resolve("skewclock.so").toAbsolutePath();
@@ -44,8 +44,8 @@ public final class WallClockSkew {
   }
 
   /**
-   * Adds the variables that load the library to a node's environment. Pass this method to {@code
-   * ClusterBuilder.environment}.
+   * Adds the environment variables that preload the clock-skewing library into a node's process.
+   * Pass a reference to this method to {@code ClusterBuilder.environment}.
    */
   public Map<String, String> environment(Map<String, String> given) {
     var node = given.getOrDefault("NODE", "");

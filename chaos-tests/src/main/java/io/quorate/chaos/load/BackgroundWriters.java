@@ -18,8 +18,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes unique keys continuously from several threads that share one client and do no error
- * handling of their own. The {@link WriteOutcomeLedger} records the outcome of every write.
+ * Writes unique keys continuously from several threads that share one client. The threads rely on
+ * the client's built-in retries and do not handle errors themselves. The {@link
+ * WriteOutcomeLedger} records the outcome of every write.
  */
 public final class BackgroundWriters implements AutoCloseable {
   private static final AtomicInteger RUNS = new AtomicInteger();
@@ -114,9 +115,9 @@ public final class BackgroundWriters implements AutoCloseable {
   }
 
   /**
-   * Checks the recorded write outcomes against a linearizable scan of the cluster, and then against
-   * the local data of each running node once the nodes have converged. Must be called after {@link
-   * #stop}.
+   * Verifies that all acknowledged writes are present and no rejected write is. The check runs
+   * first on a linearizable scan of the cluster, and then on each running node's local data once
+   * the nodes have converged. Must be called after {@link #stop}.
    */
   public void verify(Cluster cluster) {
     var audit = ledger.audit("a linearizable scan");

@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Increments a counter in one key from several threads, using a read followed by a conditional
- * write. A write with an unknown outcome is resolved, and counts only if it was applied.
+ * write. If a write's outcome is unknown, for example after a timeout, the thread asks the cluster
+ * whether the write was applied, and counts the increment only if so.
  */
 public final class CounterIncrementer {
   private final QuorateClient client;
@@ -102,8 +103,9 @@ public final class CounterIncrementer {
     }
   }
 
-  // Returns whether a resolved operation changed the counter. A transaction whose comparison
-  // failed is reported as applied although it wrote nothing.
+  // Returns whether a write changed the counter, given the outcome that the cluster reported for
+  // it. "Applied" is not enough: a transaction whose comparison failed is also reported as
+  // applied, although it wrote nothing.
   public static boolean tookEffect(OperationOutcome resolution) {
     return resolution.applied()
         && resolution

@@ -18,8 +18,8 @@ public final class WriteGapTracker {
   }
 
   /**
-   * Returns the longest gap since the previous call, including a gap that is still open, and resets
-   * the maximum.
+   * Returns the longest time without an acknowledged write since the previous call, and resets the
+   * measurement. The time from the latest acknowledgment until now also counts.
    */
   public synchronized Duration longest() {
     endGap();

@@ -57,14 +57,18 @@ public final class WriteOutcomeLedger {
     return refused.size();
   }
 
-  /** Starts an audit that compares this ledger with the contents of {@code node}. */
+  /**
+   * Starts an audit that compares the recorded write outcomes with the keys stored on {@code
+   * node}.
+   */
   Audit audit(String node) {
     return new Audit(node);
   }
 
   /**
-   * Consumes every key-value pair of a node and verifies that all acknowledged writes are present,
-   * no rejected write is present, and every value was written by a client. Not thread-safe.
+   * Checks a node's key-value pairs against the recorded write outcomes. Every acknowledged write
+   * must be present, no rejected write may be present, and every value must have been written by a
+   * client. Not thread-safe.
    */
   final class Audit implements BiConsumer<String, String> {
     private final String node;

@@ -57,8 +57,8 @@ final class AdminNemeses {
   }
 
   /**
-   * Runs a leadership transfer and logs a failure. A transfer that is rejected or times out does no
-   * harm.
+   * Runs a leadership transfer. If the transfer is rejected or times out, the failure is only
+   * logged, because it does not harm the cluster.
    */
   private static void attempt(String description, Runnable call) {
     try {
@@ -86,7 +86,10 @@ final class AdminNemeses {
     };
   }
 
-  /** Removes a member, which later rejoins as a new member with an empty disk. */
+  /**
+   * Removes a member from the cluster. Healing the fault adds the node back as a new member with
+   * an empty disk.
+   */
   private static Healer replace(NemesisContext context) {
     var victim = context.reserveFollower();
     var cluster = context.cluster();

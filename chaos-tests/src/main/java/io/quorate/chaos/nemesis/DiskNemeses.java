@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 
 /** Nemeses that inject disk faults. Each node runs on its own loop disk. */
 final class DiskNemeses {
-  /** The errors that Quorate and the Ratis log report when a node cannot write to its disk. */
+  /**
+   * The patterns of the errors that Quorate and Apache Ratis log when a node cannot write to its
+   * disk.
+   */
   private static final List<String> WRITE_ERRORS =
       List.of(
           "ERROR StateMachineCallbacks the log cannot be written: ",
@@ -42,8 +45,8 @@ final class DiskNemeses {
   private static final Duration STALL = Duration.ofSeconds(4);
 
   /**
-   * The throttled write rate. It allows a few appends per second, since each append writes one
-   * block of the log.
+   * The write rate of a throttled disk. This rate allows only a few Raft log appends per second,
+   * because each append writes a whole disk block.
    */
   private static final long SLOW_BYTES_PER_SECOND = 64 << 10;
 
@@ -52,8 +55,8 @@ final class DiskNemeses {
   static List<Nemesis> all() {
     return List.of(
         of("disk-full", FaultImpact.ONE, DiskNemeses::full).withExpectedErrors(DISK_FULL_ERRORS),
-        // The followers do not replace a leader with a stalled disk, so writes stop until the disk
-        // recovers.
+        // The followers do not elect a new leader during this disk stall, so the whole cluster
+        // stops accepting writes until the disk recovers.
         of("disk-stalled", FaultImpact.ALL, DiskNemeses::stalled),
         of("disk-hangs", FaultImpact.ONE, DiskNemeses::hangs),
         Nemesis.of("disk-slow", FaultMechanism.SLOW_DISK, FaultImpact.ONE, DiskNemeses::slow)
@@ -139,8 +142,8 @@ final class DiskNemeses {
   }
 
   /**
-   * Discards all data that was not fsynced and kills the nodes. Healing restarts them on the data
-   * that survived.
+   * Simulates a power cut by discarding all data that the given nodes have not fsynced, and
+   * killing them. The returned healer restarts the nodes with the data that survived.
    */
   private static Healer powerCut(NemesisContext context, List<ClusterNode> victims) {
     victims.forEach(victim -> disk(context, victim).cutPower());

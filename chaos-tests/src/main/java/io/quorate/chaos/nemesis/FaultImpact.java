@@ -12,7 +12,7 @@ public record FaultImpact(int unavailable, int losingData, boolean minority) {
   /** One node is temporarily unavailable and keeps its data. */
   public static final FaultImpact ONE = new FaultImpact(1, 0, false);
 
-  /** The largest minority is unavailable: one node of three, or two of five. */
+  /** As many nodes are unavailable as the cluster can tolerate: one of three, or two of five. */
   public static final FaultImpact MINORITY = new FaultImpact(0, 0, true);
 
   /** No node is unavailable for longer than a leader election takes. */
@@ -36,8 +36,8 @@ public record FaultImpact(int unavailable, int losingData, boolean minority) {
   }
 
   /**
-   * Returns whether every majority of a cluster of {@code nodes} nodes still includes a node with
-   * all acknowledged writes.
+   * Returns whether acknowledged writes survive this fault in a cluster of the given size. They
+   * survive if every majority still includes a node that has all of them.
    */
   public boolean preservesData(int nodes) {
     return losingData <= (nodes - 1) / 2;

@@ -4,28 +4,34 @@ import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import java.util.Optional;
 
 /**
- * The mechanism that injects a fault. The cluster must be set up for the mechanism before it
- * starts.
+ * The means by which a fault is injected, such as signals or packet filters. A test must prepare
+ * the mechanisms that it needs before it starts the cluster.
  */
 public enum FaultMechanism {
-  /** Process signals, and changes to the files of stopped nodes. */
+  /**
+   * Faults are injected by sending signals to processes, or by modifying the files of stopped
+   * nodes.
+   */
   PROCESS,
-  /** Calls to the admin API. */
+  /** Faults are injected by calling the admin API. */
   ADMIN,
-  /** Packet filters between network namespaces. */
+  /** Faults are injected with packet filters between the nodes' network namespaces. */
   NETWORK,
-  /** A separate file system for each node. */
+  /** Faults are injected into a separate file system that holds each node's data. */
   DISK,
-  /** A separate file system for each node, with a cgroup limit on its write rate. */
+  /**
+   * Faults are injected by limiting, with a cgroup, the rate at which a node writes to its own
+   * file system.
+   */
   SLOW_DISK,
-  /** A cgroup limit on the CPU time of a process. */
+  /** Faults are injected by limiting a process's CPU time with a cgroup. */
   CPU,
-  /** A preloaded library that skews wall clocks. */
+  /** Faults are injected with a preloaded library that skews wall clocks. */
   CLOCK;
 
   /**
-   * Returns the family of this mechanism. Two faults of the same family are never active at the
-   * same time.
+   * Returns the mechanism that represents this mechanism's family, such as {@code DISK} for both
+   * kinds of disk faults. Tests never inject two faults of the same family at the same time.
    */
   public FaultMechanism family() {
     return switch (this) {

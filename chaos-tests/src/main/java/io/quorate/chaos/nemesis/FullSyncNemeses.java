@@ -9,7 +9,10 @@ import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.time.Duration;
 import java.util.List;
 
-/** Nemeses that interrupt a node while it receives a full sync. */
+/**
+ * Nemeses that interrupt a node during a full sync, in which the node receives a snapshot of all
+ * data.
+ */
 final class FullSyncNemeses {
   private static final int INTERRUPTIONS = 3;
   private static final int MAX_ATTEMPTS = 9;
@@ -17,8 +20,9 @@ final class FullSyncNemeses {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /**
-   * The amount of data that is written before a full sync is forced. It exceeds the nodes' log
-   * retention, and takes eight seconds to transfer at the rate limit used in these tests.
+   * The number of bytes to write before forcing a snapshot transfer. This is more than the nodes
+   * retain in their Raft logs, and takes eight seconds to transfer at the rate limit used in these
+   * tests.
    */
   private static final int STATE_BYTES = 16 << 20;
 
@@ -37,9 +41,9 @@ final class FullSyncNemeses {
   }
 
   /**
-   * Wipes a follower and kills it repeatedly at random points during its full sync. The test report
-   * records how far the transfer had progressed at each kill, because a run that never interrupts a
-   * transfer tests nothing.
+   * Wipes a follower and kills it repeatedly at random points while it is receiving a snapshot.
+   * The test report records how far the transfer had progressed at each kill, to show that
+   * transfers were really interrupted.
    */
   private static Healer interrupt(NemesisContext context) throws Exception {
     growState(context.cluster());
@@ -73,7 +77,7 @@ final class FullSyncNemeses {
       context
           .journal()
           .accept(
-              "NOT SHOWN: interrupted only %d of %d full syncs"
+              "INCOMPLETE TEST: interrupted only %d of the planned %d full syncs"
                   .formatted(interruptions, INTERRUPTIONS));
     }
     return () -> {
@@ -83,8 +87,9 @@ final class FullSyncNemeses {
   }
 
   /**
-   * Writes until an empty node cannot catch up from the leader's log, and the state is large enough
-   * that its full sync can be interrupted.
+   * Writes data until the leader has purged the start of its log, so that an empty node needs a
+   * snapshot to catch up. The snapshot must also be large enough for the test to interrupt its
+   * transfer.
    */
   private static void growState(Cluster cluster) {
     try (var load = BackgroundWriters.start(cluster.client(), WRITERS, VALUE_BYTES)) {
@@ -98,10 +103,13 @@ final class FullSyncNemeses {
     }
   }
 
-  /** Blocks until the node has received more than {@code bytes} bytes, or the complete state. */
+  /**
+   * Blocks until the node has received more than {@code bytes} bytes of the snapshot, or the whole
+   * snapshot.
+   */
   private static void awaitProgress(Cluster cluster, ClusterNode node, long bytes) {
     Await.until(
-        node + " is receiving or has received the state",
+        node + " is receiving or has received the snapshot",
         TIMEOUT,
         () -> {
           var status = cluster.status().get(node);

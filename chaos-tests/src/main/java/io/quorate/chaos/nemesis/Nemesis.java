@@ -18,8 +18,9 @@ public record Nemesis(
     List<String> errors,
     Injector injector) {
   /**
-   * The minimum duration of a fault whose effect builds up slowly, such as packet loss. It exceeds
-   * the election timeout of the {@code ci} preset and leaves time for some packets to be lost.
+   * The minimum duration of a fault whose effect builds up slowly, such as packet loss. This
+   * duration exceeds the test clusters' election timeout and leaves time for some packets to be
+   * lost.
    */
   private static final Duration GRADUAL_DURATION = Duration.ofSeconds(3);
 
@@ -44,8 +45,8 @@ public record Nemesis(
   }
 
   /**
-   * Returns a copy of this nemesis whose fault stays active for at least a few seconds. Use it for
-   * faults whose effect builds up slowly, which would otherwise be healed before they affect the
+   * Returns a copy of this nemesis whose fault stays active for at least a few seconds. Without
+   * this minimum, a fault whose effect builds up slowly could be healed before it affects the
    * workloads.
    */
   Nemesis gradual() {

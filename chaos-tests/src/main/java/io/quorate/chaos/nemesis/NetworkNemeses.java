@@ -52,8 +52,9 @@ final class NetworkNemeses {
   }
 
   /**
-   * Isolates the leader and waits for a new one. At that point two nodes consider themselves the
-   * leader, or the old leader has only just stepped down.
+   * Partitions the leader from all other nodes and waits until they elect a new leader. When this
+   * method returns, the old leader either still considers itself the leader or has only just
+   * stepped down.
    */
   private static Healer isolateLeader(NemesisContext context) throws Exception {
     var victim = context.reserveLeader();
@@ -69,8 +70,8 @@ final class NetworkNemeses {
   }
 
   /**
-   * Partitions the largest minority from the majority. The nodes of the minority can still reach
-   * each other.
+   * Partitions as many nodes as possible from the rest of the cluster while leaving a majority
+   * connected. The partitioned nodes can still reach each other.
    */
   private static Healer minority(NemesisContext context) {
     var nodes = context.cluster().nodes();
@@ -139,8 +140,9 @@ final class NetworkNemeses {
   }
 
   /**
-   * Rejects the followers' connections to the leader. To the followers, the leader's process
-   * appears to be dead, although it is still the leader and its own messages still reach them.
+   * Makes a firewall reject the followers' connections to the leader. The followers conclude that
+   * the leader's process has died, although the leader is running and its own messages still reach
+   * them.
    */
   private static Healer rejectConnections(NemesisContext context) {
     var victim = context.reserveLeader();
@@ -178,8 +180,8 @@ final class NetworkNemeses {
   }
 
   /**
-   * Repeatedly isolates and reconnects the leader, at random intervals close to the duration of an
-   * election.
+   * Repeatedly partitions the leader from the other nodes and reconnects it. The intervals are
+   * random and about as long as a leader election.
    */
   private static Healer flapping(NemesisContext context) {
     var victim = context.reserveLeader();
@@ -207,8 +209,8 @@ final class NetworkNemeses {
   }
 
   /**
-   * Alternately injects and heals a fault on a background thread, at random intervals close to the
-   * duration of an election, until the returned healer runs.
+   * Alternately injects and heals a fault on a background thread until the returned healer is
+   * called. The intervals are random and about as long as a leader election.
    */
   private static Healer flap(NemesisContext context, Runnable inject, Runnable heal) {
     var random = context.random().split();

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Nemeses that kill, pause or starve processes, and that corrupt or wipe the files of killed nodes.
+ * Nemeses that kill or pause server processes, starve them of CPU time, or corrupt or wipe the
+ * files of killed nodes.
  */
 final class ProcessNemeses {
   private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
@@ -171,8 +172,8 @@ final class ProcessNemeses {
   }
 
   /**
-   * Wipes one follower while the other is paused. The wiped follower must not help to elect the
-   * paused one, because only the leader has all committed entries.
+   * Wipes one follower while the other follower is paused and falls behind. Only the leader then
+   * has all committed entries, so the wiped follower must not vote for the lagging follower.
    */
   private static Healer wipeWhileAnotherLags(NemesisContext context) {
     var lagging = context.reserveFollower();

@@ -18,9 +18,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long-lived client that writes a new key every few milliseconds on its own thread. It records
- * each outcome and the group that acknowledged the write, and stops when it receives a
- * wrong-cluster error.
+ * A long-lived client that writes a new key every few milliseconds on its own thread. The writer
+ * records each write's outcome and the ID of the Raft group that acknowledged it. The writer stops
+ * on a {@code WRONG_CLUSTER} error, which means that its endpoints now belong to a different
+ * cluster.
  */
 final class BackgroundWriter implements AutoCloseable {
   static final String PREFIX = "operator/";
@@ -97,12 +98,18 @@ final class BackgroundWriter implements AutoCloseable {
     }
   }
 
-  /** Returns the wrong-cluster error that stopped this writer, if any. */
+  /**
+   * Returns the {@code WRONG_CLUSTER} error that stopped this writer, or empty if none has
+   * occurred.
+   */
   synchronized Optional<QuorateException> wrongClusterError() {
     return wrongClusterError;
   }
 
-  /** Returns the group that acknowledged the most recent write, if any. */
+  /**
+   * Returns the ID of the Raft group that acknowledged the most recent write, or empty if no write
+   * has been acknowledged.
+   */
   synchronized Optional<Bytes> group() {
     return acknowledged.values().stream().reduce((_, later) -> later).map(Acknowledgement::group);
   }
@@ -116,7 +123,8 @@ final class BackgroundWriter implements AutoCloseable {
   }
 
   /**
-   * Blocks until a write that starts after this call succeeds or fails with a wrong-cluster error.
+   * Blocks until the writer completes a new write, or stops because it has reached a different
+   * cluster than before.
    */
   void awaitProgress() {
     var before = acknowledgedCount() + 1; // one write may already be in flight
@@ -133,8 +141,8 @@ final class BackgroundWriter implements AutoCloseable {
   }
 
   /**
-   * A snapshot of the writer's outcomes, to be compared with keys that are read after the snapshot
-   * was taken.
+   * A copy of the write outcomes recorded so far. The test compares them with keys that it reads
+   * from the clusters after making the copy.
    */
   final class Audit {
     private final Map<String, Acknowledgement> required;
@@ -148,9 +156,10 @@ final class BackgroundWriter implements AutoCloseable {
     }
 
     /**
-     * Returns a description of each violation.
+     * Compares the recorded write outcomes with the stored keys, and returns a description of each
+     * mismatch, such as a lost write.
      *
-     * @param keysByGroup the keys of each group that still exists
+     * @param keysByGroup the keys stored in each cluster that still exists, by Raft group ID
      */
     List<String> violations(Map<Bytes, Set<String>> keysByGroup) {
       var violations = new ArrayList<String>();
@@ -175,7 +184,7 @@ final class BackgroundWriter implements AutoCloseable {
                   .ifPresent(
                       key ->
                           violations.add(
-                              "%s saw the write of %s fail as not applied, but group %s has the key"
+                              "%s was told that its write of %s was not applied, but Raft group %s has the key"
                                   .formatted(name, key, group))));
       return violations;
     }

@@ -21,7 +21,10 @@ import java.util.stream.Collectors;
  * name, as is common in practice.
  */
 final class OperatedCluster {
-  /** The timeout for events that must happen eventually. It allows for a heavily loaded machine. */
+  /**
+   * How long to wait for an expected event, such as a node starting to serve. The timeout is long
+   * because the test machine may be heavily loaded.
+   */
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final String READY_KEY = "chaos/ready";
@@ -41,8 +44,8 @@ final class OperatedCluster {
   }
 
   /**
-   * Returns the ID of the Raft group that the operator bootstrapped. It is a violation if a node of
-   * this deployment accepts writes in any other group.
+   * Returns the ID of the Raft group that the simulated operator bootstrapped for this cluster.
+   * The test fails if a node of this cluster accepts writes as a member of any other Raft group.
    */
   Bytes group() {
     return group;
@@ -91,12 +94,12 @@ final class OperatedCluster {
     cluster = cluster.recreateClient();
     awaitHealthy();
     group = cluster.client().kv().put(READY_KEY, "founded").write().token().group();
-    TestLog.line("  %s bootstrapped as group %s", name, group);
+    TestLog.line("  %s was bootstrapped as Raft group %s", name, group);
   }
 
   /**
-   * Starts a member with the correct configuration. One time in four, kills it shortly after the
-   * start and restarts it.
+   * Starts a member with the correct configuration. With a probability of 25%, the member is
+   * killed shortly after startup and then started again.
    */
   void start(ClusterNode node) {
     node.start(memberList());

@@ -84,14 +84,17 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Returns the writers that are still open. The acknowledged writes of closed writers are still
-   * audited.
+   * Returns the background writers that are still running. Closed writers are omitted here, but
+   * their acknowledged writes are still checked for loss.
    */
   private List<BackgroundWriter> openWriters() {
     return writers.stream().filter(writer -> !writer.isClosed()).toList();
   }
 
-  /** Blocks until every client completes another write or receives a wrong-cluster error. */
+  /**
+   * Blocks until every client has either completed another write or failed because it reached a
+   * different cluster than before.
+   */
   void awaitProgress() {
     openWriters().forEach(BackgroundWriter::awaitProgress);
   }
@@ -105,8 +108,9 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Starts a misconfigured node and waits until it exits or has rejected writes for a few seconds,
-   * and then kills it if necessary. In both cases the node must log the reason and a remedy.
+   * Starts a misconfigured node and waits until it exits or has rejected writes for a few seconds.
+   * The node is then killed if it is still running. In both cases, the node's log must explain the
+   * problem and how to fix it.
    */
   void startMisconfigured(OperatedCluster deployment, ClusterNode node, String... settings) {
     startMisconfiguredAndLeaveRunning(deployment, node, settings);
@@ -126,10 +130,10 @@ final class OperatorEnvironment {
     var group = firstGroup(node, before);
     var label = deployment.label(node);
     if (group.isPresent()) {
-      log(label + " is serving in group " + group.get());
+      log(label + " is serving in Raft group " + group.get());
       if (!group.get().equals(deployment.group())) {
         addViolation(
-            "%s accepts writes in group %s, but the operator bootstrapped group %s"
+            "%s accepts writes in Raft group %s, but the operator bootstrapped Raft group %s"
                 .formatted(label, group.get(), deployment.group()));
       }
     } else {
@@ -151,8 +155,8 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Returns the ID of the Raft group in which the node first accepts a write, or empty if the node
-   * exits or keeps rejecting writes.
+   * Waits until the node accepts a write, and returns the ID of the Raft group that acknowledged
+   * the write. Returns empty if the node exits or keeps rejecting writes.
    */
   private static Optional<Bytes> firstGroup(ClusterNode node, int linesToSkip) {
     var end = System.nanoTime() + OperatedCluster.TIMEOUT.toNanos();
@@ -173,8 +177,8 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Sends a write to the node and returns the group that acknowledged it, or empty if the write
-   * failed.
+   * Sends a write to the node and returns the ID of the Raft group that acknowledged the write, or
+   * empty if the write failed.
    */
   private static Optional<Bytes> groupOf(ClusterNode node) {
     try {
@@ -185,7 +189,10 @@ final class OperatorEnvironment {
     }
   }
 
-  /** Runs an invalid command, and records a violation unless it fails with a helpful message. */
+  /**
+   * Runs an invalid {@code quorate} command, and records a test violation unless the command fails
+   * with a message that names the problem and a remedy.
+   */
   void runInvalidCommand(String... arguments) {
     var result = new CliRunner(directory).run(arguments);
     log(String.join(" ", List.of(arguments)) + " → " + result.code() + ": " + result.err().strip());
@@ -203,10 +210,10 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Waits until every client makes progress or receives a wrong-cluster error, and then audits the
-   * clients' writes against the clusters' contents.
+   * Checks the clients' recorded writes against the clusters' contents. First waits until every
+   * client has completed another write or has failed with a {@code WRONG_CLUSTER} error.
    *
-   * @throws AssertionError if there are violations; the message lists all of them
+   * @throws AssertionError if any check has failed; the message lists all violations
    */
   void check() {
     deployments.forEach(OperatedCluster::awaitHealthy);
@@ -218,7 +225,7 @@ final class OperatorEnvironment {
             .ifPresent(
                 group ->
                     addViolation(
-                        "%s accepts writes in group %s, but the rest of its cluster is in group %s"
+                        "%s accepts writes in Raft group %s, but the rest of its cluster is in Raft group %s"
                             .formatted(deployment.label(node), group, deployment.group())));
       }
     }
@@ -233,8 +240,8 @@ final class OperatorEnvironment {
   }
 
   /**
-   * Replaces each client that received a wrong-cluster error, as an application would, and checks
-   * that the error was justified.
+   * Replaces each client that failed with a {@code WRONG_CLUSTER} error, as an application would.
+   * The error counts as a violation if the client's original cluster still exists.
    */
   private void replaceRejectedWriters() {
     for (var writer : openWriters()) {

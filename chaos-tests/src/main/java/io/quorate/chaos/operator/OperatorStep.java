@@ -5,8 +5,8 @@ import java.util.SplittableRandom;
 /** One action of the simulated operator, usually a mistake followed by its correction. */
 record OperatorStep(String name, Action action) {
   /**
-   * The implementation of a step. It returns once all nodes that should be running have been
-   * started correctly.
+   * The code that performs one action of the simulated operator. Before returning, the code must
+   * correctly start every node that should be running.
    */
   @FunctionalInterface
   interface Action {

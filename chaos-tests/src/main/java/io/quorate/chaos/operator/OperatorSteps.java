@@ -63,8 +63,8 @@ final class OperatorSteps {
   }
 
   /**
-   * Starts a node with the other cluster's data directory, as after a restore to the wrong machine.
-   * The other cluster is down meanwhile.
+   * Starts a node with a data directory from the other test cluster, as if an operator had
+   * restored it to the wrong machine. The other cluster is stopped during this step.
    */
   private static void foreignDirectory(OperatorEnvironment installation) {
     var deployment = installation.east();
@@ -123,8 +123,8 @@ final class OperatorSteps {
   }
 
   /**
-   * Starts a client whose endpoints span both clusters, and then restarts one of the clusters,
-   * which may be the one that the client uses.
+   * Starts a client whose endpoint list mixes nodes of both test clusters, and then restarts one
+   * of the clusters. The client may be connected to the cluster that restarts.
    */
   private static void twoClustersInOneList(
       OperatorEnvironment installation, SplittableRandom random) {
@@ -183,10 +183,10 @@ final class OperatorSteps {
   private static void noMembers(OperatorEnvironment installation, SplittableRandom random) {
     var deployment = installation.east();
     var node = deployment.spare();
-    installation.log(node + " starts without members");
+    installation.log(node + " starts with an empty member list");
     installation.startMisconfigured(deployment, node, "members=");
     if (random.nextBoolean()) {
-      installation.log(node + " is added, and removed again");
+      installation.log(node + " is added to the cluster and then removed");
       node.start("members=");
       var admin = deployment.cluster().client().admin().withTimeout(OperatedCluster.TIMEOUT);
       Await.until(

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  */
 record RejectionMessage(String source, List<String> lines) {
   /**
-   * Matches a reference to something that the operator can locate: a setting, option, directory,
+   * Matches the part of an error message that names what is wrong: a setting, option, directory,
    * port or node.
    */
   private static final Pattern SUBJECT =
@@ -17,7 +17,7 @@ record RejectionMessage(String source, List<String> lines) {
           "\\b(cluster|members|preset|insecure|[a-z]+\\.[a-z_]+)\\b|--[a-z]|/[\\w.-]+/|:\\d{4,5}\\b"
               + "|<[A-Z]+>|\\bn\\d\\b");
 
-  /** Matches wording that suggests a remedy or states what was expected. */
+  /** Matches the words in an error message that suggest a remedy or state what was expected. */
   private static final Pattern REMEDY =
       Pattern.compile(
           "\\b(add|choose|correct|delete|did you mean|expected|free|give|is listed twice|mount|must"

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A sequence of simulated operator steps that runs against a new installation.
+ * A test run in which a simulated operator performs a sequence of steps, mostly mistakes, on two
+ * new clusters.
  *
  * @param seed the seed of all random choices; it does not reproduce timing
  * @param members the size of the larger cluster, an odd number
@@ -28,8 +29,8 @@ public record SimulatedOperatorSession(
   }
 
   /**
-   * Returns a session of {@code count} random steps. No step is repeated until all steps have been
-   * used.
+   * Returns a session of {@code count} randomly chosen operator actions. No action is repeated
+   * until all actions have been used.
    */
   public static SimulatedOperatorSession random(long seed, int count) {
     var random = new SplittableRandom(seed);
@@ -41,8 +42,8 @@ public record SimulatedOperatorSession(
   }
 
   /**
-   * Returns a copy of this session with the named steps. The names are those printed in the
-   * transcript.
+   * Returns a copy of this session that runs only the named steps. A session prints the names of
+   * its steps when it runs.
    */
   public SimulatedOperatorSession with(List<String> names) {
     return new SimulatedOperatorSession(

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Checks that nodes log the errors expected from a fault only during the phase in which that fault
- * is injected. {@link Cluster#check} allows these errors for the whole run, which could hide errors
- * with a different cause.
+ * Checks that an error that a fault is expected to cause is logged only while that fault is being
+ * tested. {@link Cluster#check} alone would allow the error throughout the run, and could
+ * therefore miss the same error with a different cause.
  */
 final class ExpectedErrors {
   private final Cluster cluster;
@@ -30,7 +30,8 @@ final class ExpectedErrors {
   /**
    * Checks the lines that the nodes have logged since the previous call.
    *
-   * @throws AssertionError if a line matches an error that is expected only in a different phase
+   * @throws AssertionError if a node logged an error that is expected only from a fault outside
+   * the given phase
    */
   void requireOnlyExpectedIn(FaultPhase phase) {
     var expected = patterns(phase);

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
-/** The nemeses that are active at the same time: either one, or two that may overlap. */
+/**
+ * One phase of a test scenario, defined by the nemeses that are active during it. A phase has
+ * either one nemesis or two compatible nemeses.
+ */
 public record FaultPhase(List<Nemesis> nemeses) {
   public FaultPhase {
     nemeses = List.copyOf(nemeses);
@@ -20,8 +23,8 @@ public record FaultPhase(List<Nemesis> nemeses) {
   }
 
   /**
-   * Returns phases that use each of the nemeses once, in random order, pairing those that may
-   * overlap.
+   * Returns a sequence of phases that runs each of the given nemeses once, in random order.
+   * Nemeses that can safely be active together are paired in one phase.
    */
   public static List<FaultPhase> composed(
       List<Nemesis> nemeses, int nodes, SplittableRandom random) {

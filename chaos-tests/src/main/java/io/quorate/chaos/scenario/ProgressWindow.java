@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * An interval, starting at construction, in which every workload must complete a minimum number of
- * operations.
+ * Checks that every workload completes a minimum number of operations during an observation
+ * window, such as while a fault is active. The window starts when this object is created.
  *
  * <p>Only successful operations count; see {@link WorkloadRunner#succeeded}.
  */
@@ -22,10 +22,10 @@ final class ProgressWindow {
   private final Map<WorkloadRunner, Long> initialCounts = new LinkedHashMap<>();
 
   /**
-   * Opens the window.
+   * Starts counting the workloads' successful operations.
    *
    * @param minOperations the minimum number of successful operations per workload; see {@link
-   *     Scenario}
+   * Scenario}
    */
   ProgressWindow(List<WorkloadRunner> workerGroups, Cluster cluster, int minOperations) {
     this.cluster = cluster;
@@ -34,11 +34,11 @@ final class ProgressWindow {
   }
 
   /**
-   * Blocks until the window has been open for {@code minDuration} and every workload has made
-   * enough progress. Returns a summary of the progress.
+   * Blocks until {@code minDuration} has passed since this object was created and every workload
+   * has completed its minimum number of operations. Returns a summary of the operation counts.
    *
-   * @throws AssertionError if progress is insufficient after a minute, since a fault without
-   *     concurrent operations tests nothing
+   * @throws AssertionError if too few operations have succeeded after a minute, because a fault
+   * without concurrent operations tests nothing
    */
   String await(Duration minDuration) {
     Supplier<String> state =

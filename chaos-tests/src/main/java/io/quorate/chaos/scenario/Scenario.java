@@ -22,13 +22,12 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * One test run, in which workloads run against a cluster while a sequence of fault phases is
- * injected.
+ * One test run, in which workloads run against a cluster while a sequence of faults is injected.
  *
  * @param nodes the cluster size, 3 or 5
  * @param seed the seed of all random choices that workloads and nemeses make
- * @param minOperations the number of operations per workload that must succeed in every progress
- *     window for the run to be meaningful; workloads with slow operations require fewer
+ * @param minOperations the number of operations that each workload must complete in each observed
+ * period, such as while a fault is active; workloads with slow operations require fewer
  * @param settings additional node settings
  */
 public record Scenario(
@@ -43,8 +42,8 @@ public record Scenario(
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
   /**
-   * The default number of operations that each workload must complete successfully in every {@link
-   * ProgressWindow}, such as the period during which a fault is active.
+   * The default number of operations that each workload must complete successfully in each
+   * observed period of a scenario, such as while a fault is active.
    */
   public static final int DEFAULT_MIN_OPERATIONS = 20;
 
@@ -75,10 +74,11 @@ public record Scenario(
   }
 
   /**
-   * Runs the scenario and requires every history to be valid.
+   * Runs the scenario and checks the recorded operation history of each workload for consistency
+   * violations.
    *
-   * @throws AssertionError if a checker finds a violation or cannot decide, or if the run made too
-   *     little progress
+   * @throws AssertionError if a checker finds a violation or is inconclusive, or if too few
+   * operations succeeded
    */
   public List<WorkloadResult> run() throws Exception {
     var results = check();

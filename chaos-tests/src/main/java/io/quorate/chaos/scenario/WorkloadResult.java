@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The checkers' results for the history of one workload. */
+/** The results of running the consistency checkers on the operation history of one workload. */
 public record WorkloadResult(String workload, int operations, List<CheckResult> reports) {
   public WorkloadResult {
     reports = List.copyOf(reports);
@@ -28,8 +28,8 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
   }
 
   /**
-   * Returns whether every checker found the history definitely valid and had at least one operation
-   * to check.
+   * Returns whether the history passed every checker. An inconclusive checker, or a checker that
+   * had no operations to check, counts as a failure.
    */
   boolean isValid() {
     return reports.stream().allMatch(report -> report.isValid() && report.operations() > 0);

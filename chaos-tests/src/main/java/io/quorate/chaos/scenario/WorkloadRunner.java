@@ -71,8 +71,9 @@ final class WorkloadRunner {
     } catch (NoEffectException answered) {
       noEffect.incrementAndGet();
     } catch (WriteLostException lost) {
-      // In these scenarios, a client receives a consistency token only for a write that a majority
-      // has stored. Losing such a write is a bug, so fail the test.
+      // The client reported that a write it had observed was lost. In these scenarios, clients
+      // observe only writes that a majority has stored, so such a loss is a bug and fails the
+      // test.
       throw lost;
     } catch (QuorateException | StatusRuntimeException e) {
       failed.incrementAndGet();

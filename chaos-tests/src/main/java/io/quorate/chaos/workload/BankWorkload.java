@@ -161,7 +161,7 @@ public final class BankWorkload implements Workload {
       if (balances.isEmpty()) {
         recorded.fail();
         throw new NoEffectException(
-            "the node is new and has not applied the creation of the accounts yet");
+            "the accounts have not been replicated to this new node yet");
       }
       recorded.ok(balances, OperationCompletion.NONE);
     } catch (QuorateException e) {

@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Checks bounded staleness. One worker continuously writes a few keys, and the other workers read
- * them from every node with bounded or eventual consistency. No read may be staler than its stated
- * bound. The clients record their own histories.
+ * Checks bounded-staleness reads. One worker continuously writes a few keys, and the other workers
+ * read them from every node with bounded or eventual consistency. No read may return data that is
+ * older than its staleness bound allows.
  */
 public final class BoundedStalenessWorkload implements Workload {
   private static final int KEYS = 2;
@@ -52,8 +52,8 @@ public final class BoundedStalenessWorkload implements Workload {
           random.nextInt(4) == 0
               ? Consistency.EVENTUAL
               : Consistency.bounded(Duration.ofMillis(1 + random.nextInt(MAX_STALENESS_MS)));
-      // A node that cannot meet the bound rejects the read, which is correctly recorded as a
-      // failure.
+      // A node whose data is too stale rejects the read. The client records the rejection as a
+      // failed read, which is not a violation.
       kv.withConsistency(level).get(context.key(Integer.toString(random.nextInt(KEYS))));
     };
   }

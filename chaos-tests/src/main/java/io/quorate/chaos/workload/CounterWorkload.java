@@ -29,9 +29,9 @@ import java.util.SplittableRandom;
  * A counter workload in which all workers increment one key with a read followed by a conditional
  * write.
  *
- * <p>The plain variant records unknown outcomes as indeterminate. The exactly-once variant uses a
- * short timeout to provoke many unknown outcomes and resolves each of them, so every increment is
- * known to have been applied either exactly once or not at all.
+ * <p>The plain variant records a timed-out write as indeterminate. The exactly-once variant uses a
+ * short timeout to provoke many timeouts, and asks the cluster for the outcome of each such write.
+ * Every increment is then known to have been applied either exactly once or not at all.
  */
 public final class CounterWorkload implements Workload {
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
@@ -48,7 +48,10 @@ public final class CounterWorkload implements Workload {
     return new CounterWorkload("counter", false);
   }
 
-  /** Returns the variant that resolves every unknown outcome. */
+  /**
+   * Returns a counter workload that asks the cluster whether each timed-out increment was applied,
+   * so that the checker knows the exact count.
+   */
   public static CounterWorkload exactlyOnce() {
     return new CounterWorkload("exactly-once", true);
   }

@@ -10,7 +10,10 @@ import io.quorate.history.RecordedOperation;
 import io.quorate.history.Version;
 import java.util.Optional;
 
-/** Converts client results and exceptions into history completions. */
+/**
+ * Records the results and exceptions of client calls as completion events in a Jepsen-style
+ * operation history.
+ */
 final class HistoryCompletions {
   private HistoryCompletions() {}
 

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Elle's list-append workload, which checks strict serializability. Each transaction reads one to
- * three lists of integers and appends to some of them, or has no effect if it conflicts with
- * another transaction.
+ * The list-append workload of Jepsen's Elle checker, which tests strict serializability. Each
+ * transaction reads one to three lists of integers and appends to some of them. A transaction that
+ * conflicts with another transaction has no effect.
  */
 public final class ListAppendWorkload implements Workload {
   private static final int KEYS = 4;

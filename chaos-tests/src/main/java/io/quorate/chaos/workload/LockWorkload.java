@@ -19,26 +19,27 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A distributed lock workload. The lock is a key attached to a lease: the client that creates the
- * key holds the lock until the lease ends. The key's create index is the fencing token for the
- * holder's writes to the protected key. Half of the holders let the lease expire instead of
- * revoking it.
+ * A distributed lock workload. The lock is a key attached to a lease, and the client that creates
+ * the key holds the lock until the lease expires or is revoked. The log index at which the key was
+ * created serves as the fencing token for the holder's writes. Half of the holders let the lease
+ * expire instead of revoking it.
  */
 public final class LockWorkload implements Workload {
   private static final Duration TTL = Duration.ofSeconds(1);
 
   /**
-   * The fraction of the lease TTL during which a client assumes that it still holds the lock. The
-   * margin is needed because the cluster's lease clock may run 5% faster than the client's clock
-   * while it catches up with the wall clock.
+   * The fraction of the lease TTL during which a client assumes that it still holds the lock. A
+   * margin is needed because the cluster measures TTLs with its own clock, which runs up to 5%
+   * fast while catching up with the wall clock.
    */
   private static final double SAFE_TTL_FRACTION = 0.9;
 
   private static final int WRITES = 3;
 
   /**
-   * The approximate number of operations that other workloads complete during one lock TTL. This
-   * workload is slower by that factor while it waits for an abandoned lock to expire.
+   * The approximate number of operations that other workloads complete during one lock TTL. In the
+   * same time, this workload may complete only one operation, because it has to wait for an
+   * abandoned lock to expire.
    */
   private static final int STEPS_PER_TTL = 50;
 
@@ -72,8 +73,9 @@ public final class LockWorkload implements Workload {
     private final QuorateClient client;
     private final String lock;
     private final String data;
-    // Locking and writing use separate recorders. The checker matches a release to its acquisition
-    // by process ID, and a write with an unknown outcome in between would change that ID.
+    // Record lock operations separately from writes. The checker pairs each lock release with its
+    // acquisition by Jepsen process ID, and a recorder switches to a new process ID after a write
+    // with an unknown outcome.
     private final Recorder lockRecorder;
     private final Recorder writeRecorder;
     private final SplittableRandom random;
@@ -108,7 +110,8 @@ public final class LockWorkload implements Workload {
       }
       if (random.nextBoolean()) {
         var release = lockRecorder.invoke(OperationKind.RELEASE, lock, null);
-        // The holder stops relying on the lock now, whether or not the revocation succeeds.
+        // Record the lock as released now, because the client stops using the lock even if
+        // revoking its lease fails.
         release.ok(OperationCompletion.NONE);
         client.leases().revoke(lease);
       }
@@ -134,8 +137,8 @@ public final class LockWorkload implements Workload {
     }
 
     /**
-     * Writes the protected key under the fencing token. The write fails if the lock has since been
-     * lost.
+     * Writes the key that the lock protects. The write is conditional on the fencing token, so it
+     * fails if this client no longer holds the lock.
      */
     private void write(long fencingToken) {
       var value = number + "-" + written++;

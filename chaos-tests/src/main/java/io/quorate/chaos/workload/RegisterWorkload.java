@@ -90,8 +90,8 @@ public final class RegisterWorkload implements Workload {
   }
 
   /**
-   * Picks a key from a small set, so that workers contend for it. The set is replaced regularly,
-   * because operations with an unknown outcome accumulate on a key and slow down the
+   * Picks a key from a small set, so that workers contend for the same keys. The set is replaced
+   * regularly, because operations with an unknown outcome accumulate on a key and slow down the
    * linearizability checker.
    */
   private Bytes nextKey(WorkloadContext context, SplittableRandom random) {

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Runs paginated scans over keys that are constantly created and deleted. All pages of a scan must
- * come from one snapshot. A scan whose node fails must report an error, and is then restarted.
+ * come from one snapshot. If the node that serves a scan fails, the scan must report an error, and
+ * the worker starts a new scan.
  */
 public final class ScanWorkload implements Workload {
   private static final int KEYS = 60;

@@ -21,8 +21,8 @@ public final class SessionWorkload implements Workload {
   private static final int KEYS = 2;
 
   /**
-   * The request timeout. It is short because requests go to random nodes, so one in three has to
-   * time out while a node is down.
+   * The request timeout. Requests go to random nodes, so a third of them time out while one of
+   * three nodes is down. A short timeout keeps these requests from stalling the workload.
    */
   private static final Duration TIMEOUT = Duration.ofMillis(700);
 
@@ -87,8 +87,8 @@ public final class SessionWorkload implements Workload {
     }
 
     private void read(Kv kv, String key) {
-      // Read at the session level, where nothing but the consistency token prevents a lagging node
-      // from returning stale data.
+      // Read with session consistency. At this level, only the client's consistency token (its
+      // latest observed log position) prevents a lagging node from returning stale data.
       var session = kv.withConsistency(Consistency.SESSION);
       var reader = token == null ? session : session.withToken(token);
       var read = recorder.invoke(OperationKind.READ, key, null);

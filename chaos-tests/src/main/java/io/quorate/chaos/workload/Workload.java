@@ -11,8 +11,8 @@ public interface Workload {
   String name();
 
   /**
-   * Returns the checkers for the recorded history. The history must contain operations for each of
-   * them.
+   * Returns the consistency checkers to run on this workload's history. A checker that finds no
+   * operations to check fails the test.
    */
   List<Checker> checkers();
 
@@ -23,8 +23,8 @@ public interface Workload {
 
   /**
    * Returns how many of this workload's operations must succeed in each observed period, such as
-   * while a fault is active. A workload with slow operations returns less than the scenario's
-   * default.
+   * while a fault is active. A workload with slow operations returns a number below {@code
+   * defaultCount}.
    */
   default int minOperations(int defaultCount) {
     return defaultCount;

@@ -78,8 +78,8 @@ public final class WorkloadContext implements AutoCloseable {
   }
 
   /**
-   * Returns a new client that routes requests to any available node. The caller is responsible for
-   * recording its operations.
+   * Returns a new client that routes requests to any available node. This client does not record
+   * its operations in the test history, so the caller must do so.
    */
   public QuorateClient client() {
     return register(builder().build());

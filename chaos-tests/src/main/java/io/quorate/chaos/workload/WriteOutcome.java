@@ -13,11 +13,12 @@ import io.quorate.history.Version;
 import java.util.Optional;
 
 /**
- * The outcome of a write to one key, as reported to its caller or by {@code resolve}.
+ * The outcome of a write to one key. It comes either from the write's response or from a later
+ * {@code resolve} call, which asks the cluster whether the write was applied.
  *
- * @param result the result of the write, present if it was applied
+ * @param result the result of the write, present if the write was applied
  * @param actualVersion the key's version when a precondition failed; 0 means that the key was
- *     absent
+ * absent
  */
 record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> actualVersion) {
 
@@ -46,8 +47,9 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
   }
 
   /**
-   * Returns whether the outcome that {@code resolve} later reported for a write contradicts this
-   * outcome, which the write's caller received.
+   * Returns whether two reports about the same write contradict each other. This object is the
+   * outcome that the writer received, and {@code resolved} is the outcome that the cluster
+   * reported when asked later.
    */
   boolean contradicts(WriteOutcome resolved) {
     return switch (outcome) {
@@ -60,8 +62,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
   }
 
   /**
-   * Records this outcome in the history as the result of {@code write}, which is a single write or
-   * the branch of a transaction that writes.
+   * Records this outcome in the operation history as the result of {@code write}. For a
+   * transaction, {@code write} represents the branch that modifies the key.
    */
   void complete(RecordedOperation write) {
     switch (outcome) {

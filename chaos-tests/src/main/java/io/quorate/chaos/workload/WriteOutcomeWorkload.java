@@ -39,14 +39,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that reported write outcomes are truthful. Workers send every kind of write, with and
- * without preconditions and at every write concern, using timeouts short enough to produce every
- * possible outcome.
+ * Checks that the cluster reports the outcomes of writes correctly. Workers send every kind of
+ * write, with and without preconditions and at every write concern. The timeouts are short enough
+ * to produce every possible outcome.
  *
- * <p>The outcome that the caller received must match what {@code resolve} returns to a second
- * client. Unknown outcomes are recorded as they were resolved, so that the checkers compare them
- * with the keys' values. Between writes, the same session reads from any node at every consistency
- * level.
+ * <p>After each write, a second client calls {@code resolve} to ask the cluster whether the write
+ * was applied. The answer must match the outcome that the writer received. If the writer's outcome
+ * was unknown, the answer is recorded instead, so that the checkers compare it with the keys'
+ * values. Between writes, the same session reads from any node at every consistency level.
  */
 public final class WriteOutcomeWorkload implements Workload {
   private static final int KEYS = 3;
@@ -107,8 +107,9 @@ public final class WriteOutcomeWorkload implements Workload {
     private final QuorateClient client;
 
     /**
-     * A second client that looks up the outcomes of writes. The client that sent a write cannot be
-     * used, because it can no longer query a result that it has already received and acknowledged.
+     * A second client, which asks the cluster for the outcomes of writes. The writing client
+     * cannot do this, because it cannot query a result again after it has received and
+     * acknowledged that result.
      */
     private final QuorateClient resolver;
 
@@ -118,8 +119,8 @@ public final class WriteOutcomeWorkload implements Workload {
     private final Map<String, Long> knownVersions = new HashMap<>();
 
     /**
-     * A token that covers all writes and reads of this session, or null until a read has returned
-     * such a token.
+     * The consistency token (a log position) that covers everything this worker has written or
+     * read, or null until a read has returned such a token.
      */
     private @Nullable ConsistencyToken token;
 
@@ -154,7 +155,8 @@ public final class WriteOutcomeWorkload implements Workload {
       var read = recorder.invoke(OperationKind.READ, key, null);
       try {
         var found = client.kv().withConsistency(level).withReadPreference(preference).get(key);
-        // The token belongs to this session, so the read must satisfy the session guarantees.
+        // The read carries this worker's own consistency token, so it must satisfy
+        // read-your-writes and monotonic reads.
         var guarantee =
             level instanceof Consistency.AtLeast ? "session" : level.toString().split(":", 2)[0];
         read.ok(
@@ -261,9 +263,9 @@ public final class WriteOutcomeWorkload implements Workload {
         return;
       }
       var resolved = resolve(resolver, operation.get());
-      // Resolve the operation again through the client that sent it. The result must be the same,
-      // because a resolved outcome is final. This also lets that client's session discard the
-      // operation.
+      // Ask for the write's outcome again, this time through the client that sent the write. The
+      // answer must be the same, because a reported outcome is final. The call also lets that
+      // client stop tracking the write.
       resolved.ifPresent(first -> compare(first, operation.get(), client));
       resolved.orElse(reported).complete(write);
     }
@@ -277,7 +279,7 @@ public final class WriteOutcomeWorkload implements Workload {
       var resolved = resolve(resolvingClient, operation);
       if (resolved.filter(reported::contradicts).isPresent()) {
         throw new AssertionError(
-            "operation %s returned %s to its caller, but resolve returned %s"
+            "operation %s returned %s to its caller, but a later query for its outcome returned %s"
                 .formatted(operation, reported, resolved.get()));
       }
     }

@@ -15,7 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Adapts an {@link InJvmServer} to the part of {@link Consensus} that the server's read index uses.
+ * Implements, on top of an {@link InJvmServer}, the methods of {@link Consensus} that Quorate
+ * needs for linearizable reads with Raft's ReadIndex protocol.
  */
 final class InJvmConsensus implements Consensus {
   private final InJvmGroup group;
@@ -70,8 +71,8 @@ final class InJvmConsensus implements Consensus {
 
   @Override
   public void onLeadershipChange(Runnable listener) {
-    // The listener is never called, because ReadIndex checks for itself in every round whether
-    // this server is the leader.
+    // The listener is never called. ReadIndex does not need it, because it checks whether this
+    // server is the leader before each round of heartbeats.
   }
 
   @Override

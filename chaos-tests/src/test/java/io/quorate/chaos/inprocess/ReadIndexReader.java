@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Performs linearizable reads on one server with Quorate's {@link ReadIndex}, over a simulated
- * transport that is partitioned along with the server.
+ * Performs linearizable reads on one server with Quorate's {@link ReadIndex}. The leadership
+ * confirmations travel over a simulated transport, which drops them while the server is
+ * partitioned.
  */
 final class ReadIndexReader implements AutoCloseable {
   private final InJvmServer server;

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftClientReply;
 
 /**
- * Records the client history of the register in three parts: writes, Ratis' built-in linearizable
- * reads, and reads through Quorate's read index. Each kind of read is checked separately against
- * all writes.
+ * Records the operations on a replicated register in three histories: writes, Apache Ratis'
+ * built-in linearizable reads, and reads with Quorate's own ReadIndex implementation. Each kind of
+ * read is checked separately against all writes.
  */
 final class RecordedRegister implements AutoCloseable {
   private static final String KEY = "register";
@@ -81,7 +81,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Performs and records a read through Quorate's read index. The future fails if the read fails.
+   * Reads the register with Quorate's ReadIndex implementation and records the read. The future
+   * fails if the read fails.
    */
   CompletableFuture<String> readIndexRead(ReadIndexReader reader) {
     var read = readIndexReads.invoke(OperationKind.READ, KEY, null);
@@ -121,8 +122,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Checks the reads through Quorate's read index for linearizability. Call this only after {@link
-   * #close}.
+   * Checks that the reads made with Quorate's ReadIndex implementation were linearizable. Call
+   * this method only after {@link #close}.
    */
   CheckResult checkReadIndexReads() throws IOException {
     return check("our-reads");
@@ -134,8 +135,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Closes the recorders after waiting for in-flight reads, each of which completes no later than
-   * its read index round.
+   * Waits for in-flight reads to finish and closes the recorders. The wait is short, because a
+   * read completes or fails when its round of leadership confirmation ends.
    */
   @Override
   public void close() throws IOException {

@@ -18,16 +18,16 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Partitions a leader that is serving reads while the other servers elect a new leader and accept a
- * write. The checker must find a stale read among Ratis' built-in reads, and none among the reads
- * through Quorate's read index.
+ * Partitions a leader that is serving reads, while the other servers elect a new leader and accept
+ * a write. The linearizability checker must find a stale read among Apache Ratis' built-in reads.
+ * It must find none among the reads made with Quorate's own ReadIndex implementation.
  */
 class StaleReadIT {
   private static final int TRIALS = TestScale.of(2, 25);
 
   /**
-   * The number of reads to perform through each read path (Ratis' and Quorate's) after the new
-   * leader has acknowledged a write.
+   * The number of reads to send to the old leader after the new leader has acknowledged a write.
+   * The count applies separately to Apache Ratis' built-in reads and to Quorate's ReadIndex reads.
    */
   private static final int READS = 50;
 
@@ -55,8 +55,8 @@ class StaleReadIT {
         1,
         ratis.violations().size(),
         "inconclusive: expected the checker to find one stale read by Ratis");
-    // The violation consists of a write and a read of the old value that started after the write
-    // was acknowledged.
+    // The reported violation must list two operations: a write, and a later read that still
+    // returned the old value.
     var shown = ratis.violations().getFirst().operations();
     assertTrue(shown.getFirst().precedes(shown.getLast()), ratis::toString);
     assertTrue(ours.isValid(), ours::toString);
@@ -66,7 +66,7 @@ class StaleReadIT {
       throws Exception {
     var old = group.leader();
     try (var reader = new ReadIndexReader(group, old)) {
-      // This read must see the value that the other leader wrote in the previous trial.
+      // This read must return the value that was written during the previous partition.
       awaitReadIndexRead(register, reader);
       assertTrue(
           register.write(old, "old" + number, TIMEOUT), "the leader did not acknowledge a write");
@@ -114,8 +114,9 @@ class StaleReadIT {
     return written;
   }
 
-  // Keeps reading through both Ratis and Quorate's read index until the new leader acknowledges
-  // the write. These reads may return either the old or the new value.
+  // Keeps reading from the old leader, with both Ratis' built-in read and Quorate's ReadIndex,
+  // until the new leader acknowledges the write. These reads may return either the old or the new
+  // value.
   private static void readDuringFailover(
       RecordedRegister register, InJvmServer old, ReadIndexReader reader, Future<String> written)
       throws Exception {

@@ -9,11 +9,17 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 
-/** The bugs that can be injected into a {@link InjectedBugServer}. */
+/** The bugs that can be injected into an {@link InjectedBugServer}. */
 public enum Bug {
-  /** Every read is served from local state, without first waiting for the read index. */
+  /**
+   * Every read is served from the node's local data, without the ReadIndex step that makes reads
+   * linearizable.
+   */
   READS_WITHOUT_BARRIER,
-  /** The leader serves reads under a lease whose clock stops while the process is paused. */
+  /**
+   * The leader serves reads under a leader lease, but the lease timer stops while the process is
+   * paused. A resumed leader therefore serves stale reads.
+   */
   SLEEPING_LEASE,
   /** A put is acknowledged on arrival, before it is replicated. */
   EARLY_ACKNOWLEDGEMENT,
@@ -23,7 +29,10 @@ public enum Bug {
   UNPINNED_PAGES,
   /** A multi-key read returns values from different snapshots. */
   TORN_READS,
-  /** A read ignores its consistency token and is served from local state. */
+  /**
+   * A read ignores the client's consistency token, so a lagging node can return older data than
+   * the client has already seen.
+   */
   IGNORED_TOKENS,
   /** A bounded-staleness read is served from local state and reports a staleness of zero. */
   CLAIMED_FRESHNESS,

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
-/** Rewrites each write operation before passing it to the real implementation. */
+/**
+ * Injects a bug by modifying each write operation before passing it to the server's real write
+ * API.
+ */
 record ChangedWrites(WriteApi delegate, UnaryOperator<Operation> change) implements WriteApi {
   static Operation withoutCompares(Operation operation) {
     var unconditional = operation.getTransaction().toBuilder().clearCompares();

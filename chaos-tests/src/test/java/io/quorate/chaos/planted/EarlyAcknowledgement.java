@@ -31,8 +31,9 @@ record EarlyAcknowledgement(WriteApi delegate) implements WriteApi {
         request.getOperation().hasPut()
             && put.getPrecondition().equals(Precondition.getDefaultInstance())
             && !put.getReturnPrevious();
-    // Fake a response, since the key's version and the log index are not known yet. It needs an
-    // epoch, because the client discards responses without one.
+    // Fake a response, because the key's version and the log index are not known yet. The response
+    // must include an epoch number (which identifies a primary's tenure), or the client discards
+    // it.
     var early =
         WriteReply.newBuilder()
             .setToken(ConsistencyToken.newBuilder().setEpoch(1))

@@ -75,7 +75,8 @@ final class BackupCreate extends ClientCommand {
                       status.groupId(),
                       node.name(),
                       node.address(),
-                      // A backup at the commit index contains every write acknowledged so far.
+                      // If the node serves reads, back it up at the cluster's commit index, so
+                      // that the backup contains every write acknowledged so far.
                       node.progress().servesReads()
                           ? status.commitIndex()
                           : node.raft().appliedIndex()));

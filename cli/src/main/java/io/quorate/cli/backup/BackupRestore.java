@@ -39,7 +39,10 @@ import picocli.CommandLine.Option;
       "  quorate backup restore /mnt/backups --in-place --dry-run   # show what would be lost"
     })
 final class BackupRestore extends Subcommand {
-  /** How long to wait for the nodes to switch to the backup after they have copied it. */
+  /**
+   * How long an in-place restore waits for the nodes to replace their data with the backup, after
+   * they have copied the backup from the repository.
+   */
   private static final Duration IN_PLACE_TIMEOUT = Duration.ofMinutes(10);
 
   @Mixin private RepositoryOptions repository = new RepositoryOptions();

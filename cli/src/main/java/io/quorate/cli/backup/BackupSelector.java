@@ -17,8 +17,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The options that select a backup. The default is the latest backup on the current timeline, that
- * is, the latest one that no restore or forced promotion has abandoned.
+ * The command-line options that select a backup. The default is the latest backup on the current
+ * timeline. As in PostgreSQL, a restore or a forced promotion starts a new timeline, and backups
+ * of the discarded history are not selected by default.
  */
 public final class BackupSelector {
   @Option(
@@ -62,7 +63,10 @@ public final class BackupSelector {
     }
   }
 
-  /** Selects a backup from the repository's current timeline. */
+  /**
+   * Selects a backup according to the options. The repository's own records determine which
+   * timeline (branch of the cluster's history) is current.
+   */
   BackupManifest select(BackupStore backups, Output output) throws IOException {
     noteTime(output);
     if (id != null) return backups.newest(toString(), this::matches);
@@ -71,8 +75,9 @@ public final class BackupSelector {
   }
 
   /**
-   * Selects a backup that belongs to the history of a running cluster. The repository's own record
-   * of the current timeline is not used, because it may be out of date.
+   * Selects a backup that belongs to the history of a running cluster, as decided by {@code
+   * onTimeline}. The repository also records which timeline (branch of history) is current, but
+   * that record is ignored because it may be out of date.
    */
   BackupManifest select(BackupStore backups, Output output, Predicate<CatalogEntry> onTimeline)
       throws IOException {
@@ -84,8 +89,8 @@ public final class BackupSelector {
   }
 
   /**
-   * Returns the latest backup on the current timeline. Prints a note if it skips newer backups from
-   * other timelines.
+   * Returns the latest backup that has not been superseded by a restore or a forced promotion.
+   * Prints a note if newer backups were skipped because they belong to such a discarded history.
    */
   public static BackupManifest latest(BackupStore backups, Output output) throws IOException {
     var backup = backups.newest();
@@ -103,8 +108,8 @@ public final class BackupSelector {
   }
 
   /**
-   * Returns whether a backup matches the options. Times are compared in whole seconds, because that
-   * is how they are displayed.
+   * Returns whether a backup matches the selection options. Creation times are compared in whole
+   * seconds, because the CLI displays them with that precision.
    */
   private boolean matches(CatalogEntry backup) {
     return (id == null || backup.id().equals(id))

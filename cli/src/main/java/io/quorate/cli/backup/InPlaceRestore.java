@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 record InPlaceRestore(
     Admin admin, String repository, BackupProgress progress, Terminal terminal, Output output) {
   /**
-   * Returns the backup that the options select; by default, the newest one on the cluster's current
-   * timeline.
+   * Returns the backup selected by the command-line options. The default is the newest backup that
+   * is part of the running cluster's current history.
    */
   BackupManifest select(BackupStore backups, BackupSelector selector) throws IOException {
     var groupId = admin.status().groupId();
@@ -141,8 +141,8 @@ record InPlaceRestore(
   }
 
   /**
-   * Prints the result as JSON. Prints nothing in table mode, where the restore has already been
-   * described in text.
+   * Prints the result of the restore as JSON. Prints nothing if the output format is {@code
+   * table}, because the restore has then already been described in text.
    */
   private void report(BackupManifest backup, long lost, boolean restored) {
     if (output.json()) {

@@ -10,8 +10,8 @@ import java.util.concurrent.Executors;
 /** The set of clients over which a benchmark spreads its load. */
 final class BenchClients implements AutoCloseable {
   /**
-   * The bytes that each call is assumed to use in addition to its value, when sizing the client's
-   * memory limit. This covers the call's overhead and the rounding in the client's accounting.
+   * The estimated memory use of one request, excluding its value. The estimate is used to size the
+   * client's limit on in-flight bytes, and it allows for the client rounding request sizes up.
    */
   private static final int CALL_OVERHEAD_BYTES = 2_048;
 
@@ -35,8 +35,8 @@ final class BenchClients implements AutoCloseable {
   }
 
   /**
-   * Returns a per-client limit on in-flight calls that is high enough for the client never to
-   * reject one.
+   * Returns the limit on in-flight calls for each client. The limit is high enough that the client
+   * never rejects a benchmark call.
    */
   private static int maxInFlight(BenchConfig config) {
     var load = Math.ceilDiv(config.schedule().maxOutstanding(), config.connections());
@@ -44,9 +44,9 @@ final class BenchClients implements AutoCloseable {
   }
 
   /*
-   * Futures complete directly on the I/O thread. The callbacks never block, a handoff to another
-   * thread would cost more than they do, and the requests triggered by one frame of responses are
-   * batched into one frame again.
+   * The client runs callbacks directly on its I/O thread. The benchmark's callbacks never block,
+   * and handing them to another thread would cost more than running them. As a further benefit,
+   * when a batch of responses arrives, the follow-up requests are sent as one batch too.
    */
   private static QuorateClient open(BenchConfig config, int maxInFlight) {
     var bytes = (long) maxInFlight * (config.plan().valueSize() + CALL_OVERHEAD_BYTES);
@@ -71,9 +71,7 @@ final class BenchClients implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Closes all clients concurrently, because each one waits briefly for its shutdown to complete.
-   */
+  /** Closes all clients. They are closed concurrently, because closing a client blocks briefly. */
   @Override
   public void close() {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -9,8 +9,8 @@ import io.quorate.harness.load.KeySpace;
 import java.util.function.Consumer;
 
 /**
- * Manages the benchmark's keys in the cluster. Closing this object deletes them, unless {@code
- * --keep} was given or an earlier run had already left all of them in place.
+ * Manages the benchmark's keys in the cluster. Closing this object deletes the keys, unless {@code
+ * --keep} was given or all keys already existed before this run.
  */
 final class BenchKeys implements AutoCloseable {
   /** The number of keys deleted per request, so that each request finishes within its timeout. */
@@ -27,7 +27,8 @@ final class BenchKeys implements AutoCloseable {
   private final Consumer<String> note;
 
   /**
-   * Checks whether the keys already exist. {@code note} receives human-readable progress messages.
+   * Creates the key manager and checks whether the benchmark's keys already exist in the cluster.
+   * {@code note} receives human-readable progress messages.
    */
   BenchKeys(Kv kv, BenchConfig config, ShutdownHandler shutdown, Consumer<String> note) {
     this.kv = kv;
@@ -55,8 +56,8 @@ final class BenchKeys implements AutoCloseable {
   }
 
   /**
-   * Returns whether the values have the given size. Checks only the first and last key, because a
-   * single run wrote all of them.
+   * Returns whether the stored benchmark values have the given size. Checking the first and the
+   * last key is enough, because one earlier benchmark run wrote all keys with the same value size.
    */
   private boolean haveValueSize(int size) {
     return hasValueSize(size, 0) && hasValueSize(size, keys.count() - 1);

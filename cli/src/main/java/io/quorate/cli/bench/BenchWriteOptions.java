@@ -15,7 +15,7 @@ final class BenchWriteOptions {
   /**
    * Returns the selected write concern.
    *
-   * @throws IllegalArgumentException if the concern is invalid
+   * @throws IllegalArgumentException if the write concern is invalid
    */
   WriteConcern concern() {
     return WriteConcern.parse(concern);

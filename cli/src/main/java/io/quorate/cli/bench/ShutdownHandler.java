@@ -6,9 +6,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /*
- * Ctrl-C and SIGTERM run the JVM's shutdown hooks, and System.exit blocks indefinitely while they
- * run. The hook therefore asks the benchmark to stop, waits until the partial results are printed,
- * and halts the process itself, which is the only way to control the exit code.
+ * Ctrl-C and SIGTERM run the JVM's shutdown hooks, and System.exit blocks indefinitely while the
+ * hooks run. This class's hook therefore asks the benchmark to stop and waits until the partial
+ * results are printed. The hook then calls Runtime.halt, which is the only way to set the exit
+ * code at that point.
  */
 /**
  * Lets a benchmark stop early and print its results when the process receives Ctrl-C or SIGTERM.
@@ -17,7 +18,10 @@ final class ShutdownHandler implements AutoCloseable {
   /** How long the benchmark may keep deleting its keys after Ctrl-C or SIGTERM. */
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** How long the shutdown hook waits for the benchmark before it halts the process regardless. */
+  /**
+   * How long the shutdown hook waits for the benchmark to finish. After this time, the hook halts
+   * the JVM anyway.
+   */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
 
   private final CountDownLatch requested = new CountDownLatch(1);

@@ -14,8 +14,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Base class for {@code failover} and {@code switchover}. Transfers leadership if the cluster
- * elects its leader, and promotes a replica otherwise.
+ * Base class for the {@code failover} and {@code switchover} commands. If the cluster uses leader
+ * elections, these commands transfer leadership. If the cluster has a manually chosen primary,
+ * they promote a replica.
  */
 abstract class LeaderChangeCommand extends ClientCommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -32,12 +33,18 @@ abstract class LeaderChangeCommand extends ClientCommand {
   @Option(names = "--dry-run", description = "Shows what would happen, without changing anything.")
   private boolean dryRun;
 
-  /** Throws if this command cannot be used while the cluster has no reachable leader. */
+  /**
+   * Called when the cluster has no reachable leader. Throws an exception if this command cannot
+   * proceed in that situation.
+   */
   abstract void checkWithoutLeader(ClusterStatus status);
 
   abstract DataLoss dataLoss();
 
-  /** Returns whether the cluster is in consensus mode or has automatic failover. */
+  /**
+   * Returns whether the cluster chooses its leader by election. This is the case in consensus
+   * mode, and in primary-replica mode with automatic failover.
+   */
   static boolean electsLeader(ClusterStatus status) {
     return status.writeQuorum().map(ClusterStatus.WriteQuorum::autoFailover).orElse(true);
   }
@@ -93,8 +100,8 @@ abstract class LeaderChangeCommand extends ClientCommand {
   }
 
   /**
-   * Prints the result of a leadership transfer, using the same JSON field names as the result of a
-   * promotion.
+   * Prints the result of a leadership transfer. The JSON output uses the same field names as for a
+   * replica promotion.
    */
   private void print(String from, String to, String message) {
     if (output().json()) {

@@ -71,8 +71,9 @@ abstract class LeaderSubcommand extends ClientCommand {
     }
   }
 
-  // Returns whether the cluster accepts writes in the new leader's term or a later one. A later
-  // term means that the requested leader change succeeded and was followed by another.
+  // Returns whether the cluster accepts writes in the new leader's term or a later term. A later
+  // term also counts, because it means that the requested leader change succeeded and another
+  // election followed.
   private static boolean isWritable(Admin admin, LeaderChange change) {
     try {
       var status = admin.status();

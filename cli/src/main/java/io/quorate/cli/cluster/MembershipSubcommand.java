@@ -10,8 +10,8 @@ import java.time.Duration;
 
 /** Base class for commands that change the cluster's membership or a member's role. */
 abstract class MembershipSubcommand extends ClientCommand {
-  // The default timeout is long, because a new node may need a full sync before the membership
-  // change can complete.
+  // The default timeout is long, because a new node may have to copy all data from the leader
+  // before the membership change can complete.
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   abstract MembershipChange change(Admin admin);

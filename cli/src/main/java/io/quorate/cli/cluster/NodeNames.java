@@ -4,7 +4,10 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Formats node names and roles for output. An empty name means no node. */
+/**
+ * Formats node names and roles for output. An empty name means that there is no such node, for
+ * example no leader.
+ */
 final class NodeNames {
   private NodeNames() {}
 
@@ -13,8 +16,8 @@ final class NodeNames {
   }
 
   /**
-   * Returns the node's role, using the terms primary and replica unless the cluster is in consensus
-   * mode.
+   * Returns the node's role for display. In primary-replica mode, the leader is shown as "primary"
+   * and a learner as "replica".
    */
   static String role(ClusterStatus cluster, NodeStatus node) {
     if (cluster.mode() == ClusterStatus.Mode.CONSENSUS) return node.role().toString();

@@ -73,8 +73,9 @@ final class ByteEncodingOptions {
   }
 
   /**
-   * Adds the key as {@code "key"}, or as {@code "key_hex"} or {@code "key_base64"} if that encoding
-   * was requested. A key that is not valid UTF-8 defaults to base64.
+   * Adds the key to a JSON object. The field is named {@code "key"} for UTF-8 text, and {@code
+   * "key_hex"} or {@code "key_base64"} if that encoding was requested. A key that is not valid
+   * UTF-8 is encoded as base64 by default.
    */
   Json.Fields addKey(Json.Fields fields, Bytes key) {
     add(fields, "key", keyEncoding(), key);
@@ -82,7 +83,8 @@ final class ByteEncodingOptions {
   }
 
   /**
-   * Adds the value, named in the same way as in {@link #addKey}, and an {@code "encoding"} field.
+   * Adds the value to a JSON object as {@code "value"}, {@code "value_hex"} or {@code
+   * "value_base64"}, depending on the encoding. Also adds an {@code "encoding"} field.
    */
   Json.Fields addValue(Json.Fields fields, Bytes value) {
     return fields.add("encoding", add(fields, "value", valueEncoding(), value).jsonName);
@@ -103,7 +105,10 @@ final class ByteEncodingOptions {
     return encoding;
   }
 
-  /** Returns a key-value pair as JSON, including its version, indexes and lease. */
+  /**
+   * Returns a key-value pair as JSON, including its version, its lease, and the log indexes at
+   * which it was created and last modified.
+   */
   Json.Fields record(KeyValue kv, boolean keysOnly) {
     var fields = addKey(Json.fields(), kv.key());
     if (!keysOnly) addValue(fields, kv.value());

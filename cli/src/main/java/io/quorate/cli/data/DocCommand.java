@@ -51,7 +51,10 @@ import picocli.CommandLine.Parameters;
 public final class DocCommand extends CommandGroup {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 
-  /** The options that supply a vector: inline, from a file, or by embedding text. */
+  /**
+   * The options that supply a vector. The vector can be given inline, read from a file, or
+   * computed as the embedding of a text.
+   */
   static final class VectorOption {
     @Option(
         names = "--vector",
@@ -389,8 +392,8 @@ public final class DocCommand extends CommandGroup {
       })
   static final class Search extends ClientCommand {
     /**
-     * The maximum number of metadata characters shown per hit. {@code doc get} shows the full
-     * metadata.
+     * The maximum number of metadata characters shown for each search result. Users can see the
+     * full metadata with {@code doc get}.
      */
     private static final int MAX_METADATA_CHARS = 200;
 
@@ -521,7 +524,10 @@ public final class DocCommand extends CommandGroup {
       return all.length() <= MAX_METADATA_CHARS ? all : all.substring(0, MAX_METADATA_CHARS) + "…";
     }
 
-    /** Returns the excerpt from the first matching field, on a single line. */
+    /**
+     * Returns the text excerpt of a full-text search result as a single line. If several fields
+     * matched, the first one is used.
+     */
     private static String excerpt(SearchResult.Hit hit) {
       return hit.highlights().stream()
           .findFirst()

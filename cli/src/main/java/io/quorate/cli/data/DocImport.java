@@ -45,7 +45,8 @@ import picocli.CommandLine.Parameters;
     })
 final class DocImport extends ClientCommand {
   /**
-   * The maximum number of documents per write. A batch costs little more than a single document.
+   * The maximum number of documents per write request. Documents are batched because writing a
+   * batch costs little more than writing a single document.
    */
   private static final int BATCH_SIZE = 100;
 
@@ -86,8 +87,8 @@ final class DocImport extends ClientCommand {
   @Mixin private WriteOptions write = new WriteOptions();
 
   /**
-   * The minimum timeout per write, so that an import on a busy cluster slows down instead of
-   * failing.
+   * The lower bound on the timeout of each write. It is generous so that an import into a busy
+   * cluster slows down instead of failing.
    */
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(60);
 
@@ -98,8 +99,8 @@ final class DocImport extends ClientCommand {
   private boolean failed;
 
   /**
-   * Whether the collection was dropped during the import, which also deleted the documents imported
-   * so far.
+   * Whether the collection was dropped during the import. If so, the documents imported so far
+   * have been deleted with the collection.
    */
   private boolean collectionDropped;
 

@@ -40,8 +40,8 @@ final class DocumentParser {
   }
 
   /**
-   * Returns the fields of a JSON object. Rejects nested objects, as the HTTP API does, because
-   * metadata is flat and a later read would not return the same structure.
+   * Returns the fields of a JSON object that holds document metadata. Nested objects are rejected,
+   * as in the HTTP API, because metadata is stored as flat fields and the nesting would be lost.
    */
   private static Map<String, ?> flat(String label, @Nullable Object json) {
     var fields = object(label, json);

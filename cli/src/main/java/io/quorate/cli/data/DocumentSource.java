@@ -39,12 +39,15 @@ interface DocumentSource extends Closeable {
    */
   Optional<Item> next() throws IOException;
 
-  /** Advances past one document, which does not have to be valid. */
+  /** Skips the next document in the input. The skipped document does not have to be valid. */
   default void skip() throws IOException {
     next();
   }
 
-  /** Returns the file and the line or row of the last document that was read, for messages. */
+  /**
+   * Returns the file name and the line or row number of the most recently read document, for use
+   * in error messages.
+   */
   String position();
 
   /** The supported input formats. */
@@ -57,7 +60,8 @@ interface DocumentSource extends Closeable {
      */
     FVECS,
     /**
-     * One array of bytes or floats, as used by MNIST. The first dimension is the number of vectors.
+     * The IDX format of the MNIST data set, which holds one array of bytes or floats. The array's
+     * first dimension is the number of vectors.
      */
     IDX,
     /** Apache Parquet, with one document per row. */
@@ -74,7 +78,10 @@ interface DocumentSource extends Closeable {
     }
   }
 
-  /** Opens a file. Vectors without IDs are numbered from 0. */
+  /**
+   * Opens a file of documents in the given format. If the format has no document IDs, the vectors
+   * are given sequential IDs starting at 0.
+   */
   static DocumentSource open(Path file, Format format, ImportOptions options, boolean needsVectors)
       throws IOException {
     return format == Format.PARQUET

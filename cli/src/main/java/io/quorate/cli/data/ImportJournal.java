@@ -10,21 +10,26 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Records the progress of an import in a file, so that the import can be resumed. Stores the number
- * of leading pairs that were imported, and their checksum.
+ * Records the progress of {@code kv import} in a file, so that an interrupted import can be
+ * resumed. The file stores how many key-value pairs from the start of the input have been
+ * imported, and a checksum of those pairs.
  */
 final class ImportJournal {
   /**
-   * A resume point: the first {@code pairs} pairs have been imported.
+   * The point from which an interrupted import resumes. The first {@code pairs} key-value pairs of
+   * the input have been imported.
    *
-   * @param checksum the checksum of those pairs, which allows the input to be edited after the
-   *     resume point but not before it
+   * @param checksum the checksum of the imported pairs, used to detect whether that part of the
+   * input has changed since
    */
   record Checkpoint(long pairs, long checksum) {}
 
   private final Optional<Path> file;
 
-  /** Creates a journal. If {@code file} is empty, progress is not recorded. */
+  /**
+   * Creates a journal that saves import progress to the given file. If no file is given, progress
+   * is not recorded.
+   */
   ImportJournal(Optional<Path> file) {
     this.file = file;
   }

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Computes a running CRC32C over key-value pairs. The lengths are included, so moving a byte from a
- * key to its value changes the checksum.
+ * Computes a running CRC32C checksum over key-value pairs. The checksum also covers the key and
+ * value lengths, so that ("ab", "c") and ("a", "bc") produce different results.
  */
 final class KeyValueChecksum {
   private final CRC32C crc = new CRC32C();

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Writes key-value pairs with a bounded number of puts in flight. Results are collected in the
- * order in which the puts were sent, so the imported pairs always form a prefix of the source and a
- * single count describes the progress. Not thread-safe.
+ * order in which the puts were sent. The pairs that count as imported are therefore always the
+ * first N of the input, so a single number describes the progress. Not thread-safe.
  */
 final class KeyValueImporter {
   private static final long JOURNAL_INTERVAL_NANOS = 1_000_000_000;
@@ -55,7 +55,10 @@ final class KeyValueImporter {
     this.progress = progress;
   }
 
-  /** Imports the pairs that the journal does not yet record as imported. */
+  /**
+   * Imports the key-value pairs, skipping those that an earlier run has already imported according
+   * to the progress file.
+   */
   Summary run(KeyValueSource pairs) throws IOException {
     var startedAt = System.nanoTime();
     var resumedFrom = journal.read();
@@ -127,8 +130,8 @@ final class KeyValueImporter {
   }
 
   /**
-   * Waits for the puts that are still in flight after a malformed line or a failed put. Advances
-   * the resume point past those that succeeded, stopping at the first one that failed.
+   * Waits for the puts that are still in flight after the import has hit a malformed line or a
+   * failed put. Successful puts count toward the saved progress, up to the first put that failed.
    */
   private void drainInFlight() {
     for (var pending : inFlight) {

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A sequence of key-value pairs, such as a file or the classes of the running JDK. Except for
- * stdin, a sequence can be read repeatedly and always has the same order.
+ * A source of key-value pairs, such as a file or the class files of the running JDK. Every source
+ * except stdin can be read repeatedly and returns its pairs in the same order each time.
  */
 interface KeyValueSource {
   /** A key-value pair. {@code number} is its line number or position, counted from 1. */

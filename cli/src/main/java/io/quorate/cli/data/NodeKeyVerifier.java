@@ -20,7 +20,8 @@ import java.util.concurrent.ExecutionException;
  */
 final class NodeKeyVerifier implements AutoCloseable {
   /**
-   * The maximum number of mismatches recorded with their keys. Further mismatches are only counted.
+   * The maximum number of missing or different keys that are reported individually. Further
+   * mismatches are only counted.
    */
   private static final int MAX_RECORDED_MISMATCHES = 100;
 
@@ -37,9 +38,10 @@ final class NodeKeyVerifier implements AutoCloseable {
   private long different;
 
   /**
-   * Creates a reader for one node.
+   * Creates a verifier for one node.
    *
-   * @param client a client that connects only to that node; closed when this reader is closed
+   * @param client a client that connects only to that node; the verifier closes the client when
+   * the verifier itself is closed
    */
   NodeKeyVerifier(String name, QuorateClient client, int window) {
     this.name = name;

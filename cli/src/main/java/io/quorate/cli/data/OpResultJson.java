@@ -6,8 +6,8 @@ import io.quorate.json.Json;
 import java.util.Optional;
 
 /**
- * Converts the result of an operation to a JSON object with a single field, named after the
- * operation.
+ * Converts the result of one operation to a JSON object. The object has a single field named after
+ * the operation type, such as {@code put}.
  */
 final class OpResultJson {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();

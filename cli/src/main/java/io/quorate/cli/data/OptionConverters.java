@@ -8,8 +8,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Picocli converters for client types. They pass on the client's error messages, which already list
- * the valid values.
+ * Picocli converters for option types from the client library, such as write concerns. The
+ * converters reuse the library's error messages, which already list the valid values.
  */
 final class OptionConverters {
   private OptionConverters() {}

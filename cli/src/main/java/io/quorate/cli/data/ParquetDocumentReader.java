@@ -42,15 +42,19 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads documents from a Parquet file. One column holds the IDs and one the vectors; the other
- * columns, and the fields of a struct column named {@code metadata}, become metadata. This class
- * uses the Parquet library's column API, which needs far less memory than its row API.
+ * Reads documents from a Parquet file. One column holds the document IDs, and another holds the
+ * vectors. All other columns become metadata fields, as do the fields of a struct column named
+ * {@code metadata}. This class uses the Parquet library's column API, which needs far less memory
+ * than the row API.
  */
 final class ParquetDocumentReader implements DocumentSource {
   /** The number of rows per batch. The reader keeps several batches of each column in memory. */
   private static final int BATCH_SIZE = 64;
 
-  /** The compression codecs for which the Parquet library has the required dependencies. */
+  /**
+   * The Parquet compression codecs that can be read. The other codecs need libraries that are not
+   * bundled.
+   */
   private static final Set<CompressionCodec> SUPPORTED_CODECS =
       EnumSet.of(
           CompressionCodec.UNCOMPRESSED,
@@ -69,8 +73,8 @@ final class ParquetDocumentReader implements DocumentSource {
       DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSSSSS", Locale.ROOT);
 
   /**
-   * The Parquet library's logger, which reports at INFO level which CPU instructions it uses. This
-   * strong reference keeps the configured level from being lost.
+   * The Parquet library's logger, whose level is raised to hide INFO messages about CPU features.
+   * This strong reference keeps the logger and its level from being garbage collected.
    */
   private static final Logger LIBRARY_LOGGER = Logger.getLogger("dev.hardwood");
 
@@ -123,8 +127,8 @@ final class ParquetDocumentReader implements DocumentSource {
   }
 
   /**
-   * Returns the column with the name given in {@code option} or, if the option is not set, the
-   * column {@code defaultName}. Returns null if that default column does not exist.
+   * Returns the column whose name the user gave as {@code option}. If {@code option} is null,
+   * returns the column named {@code defaultName}, or null if the file has no such column.
    */
   private @Nullable Column find(@Nullable String option, String defaultName) {
     var wanted = option == null ? defaultName : option;
@@ -256,7 +260,7 @@ final class ParquetDocumentReader implements DocumentSource {
     private final ColumnReader reader;
     private final ColumnSchema schema;
 
-    /** The metadata field that the column becomes. */
+    /** The name of the document metadata field in which this column's values are stored. */
     private final String name;
 
     /** The name that refers to this column in {@code --id-column} and {@code --vector-column}. */

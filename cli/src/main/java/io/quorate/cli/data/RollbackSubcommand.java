@@ -18,9 +18,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * Base class for commands that operate on rollbacks, the sets of writes that a node discarded and
- * saved after a failover or restore. A command selects one rollback by name, or all that have not
- * been replayed.
+ * Base class for commands that operate on rollbacks. A rollback is a set of writes that a node
+ * removed from its log after a failover or restore and saved to a file. Replaying a rollback
+ * writes that data to the cluster again. A command selects either one rollback by name or all
+ * rollbacks that have not been replayed.
  */
 abstract class RollbackSubcommand extends ClientCommand {
   @Parameters(
@@ -33,10 +34,11 @@ abstract class RollbackSubcommand extends ClientCommand {
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
 
   /**
-   * Returns the rollbacks that the command line selects, and warns about incomplete ones.
+   * Returns the rollbacks (saved sets of rolled-back writes) that the command line selects. Prints
+   * a warning for each rollback that may be missing some writes.
    *
-   * @param includeReplayed whether to include rollbacks that were already replayed when no name is
-   *     given
+   * @param includeReplayed whether to include rollbacks whose writes were already reapplied;
+   * relevant only if no rollback name is given
    */
   final List<Rollback> selectRollbacks(QuorateClient client, boolean includeReplayed) {
     var all = client.replication().rollbacks();
@@ -66,8 +68,9 @@ abstract class RollbackSubcommand extends ClientCommand {
   }
 
   /**
-   * Returns a warning for each rollback that may be missing some lost writes. A rollback that
-   * several nodes have gets only one warning.
+   * Returns a warning for each rollback (saved set of rolled-back writes) that may be missing some
+   * of the lost writes. If several nodes saved the same rollback, only one warning is returned for
+   * it.
    */
   static List<String> incompleteWarnings(List<Rollback> rollbacks) {
     var nodes = new TreeMap<String, List<String>>();
@@ -85,14 +88,18 @@ abstract class RollbackSubcommand extends ClientCommand {
   }
 
   /**
-   * Returns whether a rollback lists no keys, documents or collections, either because it comes
-   * from a witness or because its operations changed nothing.
+   * Returns whether a rollback (a saved set of rolled-back writes) lists no keys, documents or
+   * collections. This happens if the writes changed nothing, or if the rollback was saved by a
+   * witness, which stores no data.
    */
   static boolean hasNoRecords(Rollback rollback) {
     return rollback.keys() + rollback.documents() + rollback.collections() == 0;
   }
 
-  /** Converts records to a JSON object with separate lists of keys and documents. */
+  /**
+   * Converts rolled-back keys and documents to a JSON object that has one list for each of the two
+   * kinds.
+   */
   final Json.Fields json(List<RolledBackRecord> records) {
     return Json.fields()
         .add(
@@ -169,8 +176,8 @@ abstract class RollbackSubcommand extends ClientCommand {
   }
 
   /**
-   * Returns the reason why a replay skips the rolled-back record, or an empty string if the record
-   * can be replayed or needs no replay.
+   * Returns the reason why {@code rollback replay} will not restore this rolled-back key or
+   * document. Returns an empty string if it can be restored or does not need to be restored.
    */
   static String reason(RolledBackRecord record) {
     return switch (record.status()) {

@@ -10,7 +10,7 @@ import io.quorate.json.Json;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one scan and prints its records as they arrive. */
+/** Runs a key range scan and prints the key-value pairs as they arrive. */
 final class ScanPrinter {
   private final Output output;
   private final ByteEncodingOptions encoding;
@@ -23,7 +23,10 @@ final class ScanPrinter {
     this.options = options;
   }
 
-  /** Prints the records from the given page token on, or from the start if the token is null. */
+  /**
+   * Prints the scanned key-value pairs. The scan resumes at the given page token, or starts at the
+   * first key if the token is null.
+   */
   void print(Kv kv, @Nullable String page) {
     if (output.json()) output.text("{\"pairs\":[");
     if (options.limit() == 0 && page == null) scanAll(kv);
@@ -38,8 +41,8 @@ final class ScanPrinter {
   }
 
   /**
-   * Fetches pages until the limit is reached or no keys remain. One page may not be enough, because
-   * pages are also limited in bytes.
+   * Fetches pages until the requested number of keys is reached or no keys remain. One page may
+   * not be enough, because the server also limits the size of a page in bytes.
    */
   private void scanPages(Kv kv, @Nullable String page) {
     var limit = options.limit();

@@ -3,7 +3,8 @@ package io.quorate.cli.data;
 import java.util.Optional;
 
 /**
- * A mutable holder for an optional value, which a field reader sets while a JSON object is parsed.
+ * Holds the value of an optional JSON field during parsing. The holder is empty until the parser
+ * encounters the field.
  */
 final class SetOnceField<T> {
   private Optional<T> value = Optional.empty();

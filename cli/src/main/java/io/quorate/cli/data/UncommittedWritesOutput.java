@@ -6,7 +6,10 @@ import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats the uncommitted writes that {@code quorate recover} would commit, grouped by key. */
+/**
+ * Formats the list of uncommitted writes that would take effect if {@code quorate recover} forced
+ * the cluster to continue without a majority. The writes are grouped by key.
+ */
 public final class UncommittedWritesOutput {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 

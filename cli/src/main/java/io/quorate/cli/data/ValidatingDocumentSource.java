@@ -13,9 +13,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates each imported document against the collection's options before it is sent. The server
- * would reject a whole batch without knowing the position in the file, and cannot detect a vector
- * that was mistakenly imported as metadata. Not thread-safe.
+ * Validates each imported document against the collection's options before the document is sent.
+ * Validating in the CLI gives better errors: the server would reject a whole batch and could not
+ * report the position in the input file. The server also cannot detect a vector that was
+ * mistakenly imported as metadata. Not thread-safe.
  */
 final class ValidatingDocumentSource implements DocumentSource {
   private final DocumentSource source;

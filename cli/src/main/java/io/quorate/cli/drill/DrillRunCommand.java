@@ -49,8 +49,9 @@ import picocli.CommandLine.Parameters;
     })
 final class DrillRunCommand extends Subcommand {
   /**
-   * The default for {@code --max-gap}. It equals the client's default timeout, so a longer gap
-   * causes errors in an application with default settings.
+   * The default for {@code --max-gap}, the longest write outage that a drill may cause and still
+   * pass. The value equals the client's default timeout, so a longer outage would cause errors in
+   * an application with default settings.
    */
   private static final Duration DEFAULT_MAX_GAP = Duration.ofSeconds(5);
 

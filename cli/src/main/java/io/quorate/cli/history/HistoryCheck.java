@@ -22,7 +22,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code quorate history check}, which runs all checkers on a recorded history. */
+/**
+ * Implements {@code quorate history check}, which checks a recorded history of client operations
+ * for consistency violations.
+ */
 @Command(
     name = "check",
     description = {
@@ -89,7 +92,7 @@ final class HistoryCheck extends Subcommand {
   }
 
   /**
-   * Builds the JSON report. An undecided history is reported with {@code linearizable} set to
+   * Builds the JSON report. If the check was inconclusive, the report sets {@code linearizable} to
    * false.
    */
   private static Json.Fields json(

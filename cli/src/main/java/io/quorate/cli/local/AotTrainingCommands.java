@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the AOT cache for common CLI commands during the build. The arguments are the options for
- * the JVM that is recorded. The single-node cluster that the commands use runs in a separate
- * process, which keeps server classes out of the cache that every command loads.
+ * Runs common CLI commands during the build to record the JVM's ahead-of-time (AOT) cache, which
+ * speeds up CLI startup. The program arguments are passed as options to the JVM that records the
+ * cache. The commands use a single-node cluster in a separate process, so that server classes stay
+ * out of the CLI's cache.
  */
 public final class AotTrainingCommands {
   private static final List<String> COMMANDS =
@@ -55,7 +56,10 @@ public final class AotTrainingCommands {
     return new ProcessBuilder(command).inheritIO().start().waitFor();
   }
 
-  /** The entry point of the JVM whose class loading is recorded. */
+  /**
+   * The entry point of the child JVM that runs the CLI commands while the ahead-of-time (AOT)
+   * cache is being recorded.
+   */
   static final class Recorded {
     private Recorded() {}
 

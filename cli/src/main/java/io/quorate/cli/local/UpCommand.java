@@ -51,8 +51,9 @@ public final class UpCommand extends Subcommand {
       Pattern.compile("node\\.(name|data_dir|role|intended)|listen\\..*port");
 
   /**
-   * Matches the settings derived from the topology. If they were overridden, a node that lost its
-   * data could bootstrap a separate cluster.
+   * Matches the settings that {@code quorate up} derives from the cluster's list of nodes. Users
+   * may not override these settings, because a node that lost its data could then bootstrap a
+   * separate cluster.
    */
   private static final Pattern TOPOLOGY_SETTINGS =
       Pattern.compile("members|replication\\.(role|primary_address)");
@@ -172,7 +173,10 @@ public final class UpCommand extends Subcommand {
     }
   }
 
-  /** Rejects a setting that is specific to one node or derived from the topology. */
+  /**
+   * Rejects a {@code --set} key that cannot have one user-chosen value for all nodes, because the
+   * setting differs per node or is derived from the cluster's list of nodes.
+   */
   private void requireShared(String key) {
     if (PER_NODE_SETTINGS.matcher(key).matches())
       throw usage("--set applies to all nodes, but " + key + " must be different on each node");
@@ -215,8 +219,8 @@ public final class UpCommand extends Subcommand {
   }
 
   /**
-   * Rejects a sync quorum that exceeds the number of replicas. A witness stores no data and does
-   * not count as a replica.
+   * Rejects a {@code replication.sync_quorum} (the number of replicas that must store each write)
+   * that exceeds the number of replicas. A witness stores no data and does not count as a replica.
    */
   private void requireQuorum(int requested, int replicas) {
     var quorum = settings.getOrDefault("replication.sync_quorum", "1");
@@ -244,8 +248,9 @@ public final class UpCommand extends Subcommand {
   }
 
   /**
-   * Applies the options to an existing cluster. They must not change its topology, because
-   * membership changes go through the cluster itself ({@code node add}).
+   * Applies the command-line options to an existing local cluster. The options must not change the
+   * number or roles of the nodes, because membership changes require commands such as {@code node
+   * add}.
    */
   private ClusterFile reconfigure(ClusterFile file) {
     if (mode != null && !mode.equals(file.mode())) {

@@ -8,14 +8,17 @@ import io.quorate.client.UnsafeOperationException;
 import io.quorate.json.Json;
 import java.util.function.Supplier;
 
-/** Prints the plan or the result of a promotion, recovery or mode change. */
+/**
+ * Prints the plan or the result of a replica promotion, a recovery from quorum loss, or a change
+ * of the replication mode.
+ */
 public final class PromotionOutput {
   private PromotionOutput() {}
 
   /**
-   * Prints the plan to stderr, runs the promotion and prints its result. If the promotion is
-   * rejected, the error message omits the plan, except in JSON mode, where the plan was not
-   * printed.
+   * Prints the promotion plan to stderr, runs the promotion and prints the result. If the cluster
+   * rejects the promotion, the plan is not repeated in the error message. In JSON mode, the plan
+   * is not printed in advance, so the error message keeps it.
    */
   public static void execute(
       Output output, PromotionResult plan, Supplier<PromotionResult> promotion) {
@@ -28,8 +31,9 @@ public final class PromotionOutput {
   }
 
   /**
-   * Removes the promotion plan from a rejection's message, because the user has just seen it.
-   * Returns the rejection unchanged if it contains a different plan.
+   * Removes the promotion plan from the error message of a rejected promotion, because the CLI has
+   * just printed that plan. Returns the exception unchanged if its message contains a different
+   * plan.
    */
   static UnsafeOperationException withoutPlan(UnsafeOperationException rejection, String plan) {
     var details = rejection.details();

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"", "Example:", "  quorate replication auto-failover on"})
 final class ReplicationAutoFailover extends ClientCommand {
-  /** The values of the command's argument. */
+  /** The accepted arguments, {@code on} and {@code off}. */
   enum Switch {
     ON,
     OFF

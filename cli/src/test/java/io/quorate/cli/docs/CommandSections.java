@@ -39,7 +39,10 @@ public final class CommandSections {
     return ReferencePage.table(rows, "Code", "Meaning");
   }
 
-  /** Returns a table of the command's own arguments and options, or an empty string. */
+  /**
+   * Returns a Markdown table of the arguments and options that the command itself declares, or an
+   * empty string if it declares none.
+   */
   public static String arguments(CommandSpec command) {
     var rows = new ArrayList<List<String>>();
     for (var argument : ownArguments(command)) {

@@ -17,7 +17,10 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Generates the error codes in docs/reference/errors.md, and finds the errors that nodes log. */
+/**
+ * Generates the table of error codes in docs/reference/errors.md. Also scans the server's source
+ * code for messages logged at ERROR level.
+ */
 public final class ErrorTables {
   private static final Path ROOT = Path.of("..");
   private static final String CLIENT_MAPPING = "io.quorate.client.internal.ErrorMapper";
@@ -98,7 +101,7 @@ public final class ErrorTables {
     return (QuorateException) call(CLIENT_MAPPING, "exception", details);
   }
 
-  /** Calls a static method that its module does not make public. */
+  /** Calls a non-public static method of another module by reflection. */
   private static Object call(String className, String name, Object argument) {
     try {
       var method = Class.forName(className).getDeclaredMethod(name, argument.getClass());
@@ -109,7 +112,7 @@ public final class ErrorTables {
     }
   }
 
-  /** Returns every error that the source code of a node logs. */
+  /** Scans the server's source code and returns every message that is logged at ERROR level. */
   public static List<Logged> logged() throws IOException {
     var errors = new ArrayList<Logged>();
     for (var module : List.of("server", "ratis-statemachine")) {
@@ -129,7 +132,10 @@ public final class ErrorTables {
     return errors;
   }
 
-  /** Updates the logger names in the hand-written tables of logged errors. */
+  /**
+   * Updates the logger names in the page's hand-written tables of ERROR log messages, so that they
+   * match the source code.
+   */
   public static String withCurrentLoggers(String page, List<Logged> errors) {
     return ROW.matcher(page)
         .replaceAll(

@@ -30,7 +30,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Generates the table in docs/reference/metrics.md from a scrape with every meter registered. */
+/**
+ * Generates the table in docs/reference/metrics.md by registering all metrics and parsing the
+ * resulting Prometheus output.
+ */
 public final class MetricTable {
   private static final Path SOURCES =
       Path.of("..", "server", "src", "main", "java", "io", "quorate", "server", "metrics");
@@ -59,7 +62,10 @@ public final class MetricTable {
     return ReferencePage.table(rows, "Name", "Type", "Labels", "Description");
   }
 
-  /** Returns the metric names in the source code, to detect meters that the scrape omits. */
+  /**
+   * Returns the metric names found in the source code, so that a test can detect metrics that are
+   * missing from the generated reference table.
+   */
   public static List<String> namesInSources() throws IOException {
     var names = new ArrayList<String>();
     try (var files = Files.newDirectoryStream(SOURCES, "*.java")) {
@@ -104,7 +110,8 @@ public final class MetricTable {
   }
 
   /**
-   * Returns a stub of the given interface that implements only the methods that the metrics call.
+   * Returns a stub of the given interface. The stub implements only the methods needed to register
+   * and read the metrics.
    */
   private static <T> T stub(Class<T> type) {
     return type.cast(

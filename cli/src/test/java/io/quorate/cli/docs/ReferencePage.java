@@ -51,7 +51,10 @@ public final class ReferencePage {
     return text.contains(fragment);
   }
 
-  /** Fails if the file is out of date. With {@code -Dquorate.updateDocs=true}, rewrites it. */
+  /**
+   * Fails the test if the page on disk differs from the generated content. If {@code
+   * -Dquorate.updateDocs=true} is set, rewrites the page instead.
+   */
   public void verify() throws IOException {
     if (Boolean.getBoolean(UPDATE)) Files.writeString(file, text);
     assertIterableEquals(

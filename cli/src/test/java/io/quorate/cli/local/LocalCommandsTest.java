@@ -113,7 +113,8 @@ class LocalCommandsTest {
   @Test
   void unsetRemovesASetting() throws Exception {
     try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      // The port is in use, so the cluster never starts. This test only checks the settings.
+      // The port is in use, so the cluster never starts. That is fine, because this test only
+      // checks the saved settings.
       var kept = Map.of("preset", "wan", "raft.heartbeat_interval", "10m");
       var file = ClusterFile.of(directory, 1, 0, socket.getLocalPort(), kept);
       assertEquals(

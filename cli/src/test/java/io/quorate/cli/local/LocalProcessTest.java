@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the process management commands against a shell process that imitates a node by having the
- * node's configuration file on its command line.
+ * Tests the commands that manage local node processes. A shell process stands in for the node; the
+ * commands recognize it because its command line contains the node's configuration file.
  */
 @Tag("integration") // needs Linux
 class LocalProcessTest {
@@ -92,8 +92,9 @@ class LocalProcessTest {
   }
 
   /**
-   * When a node exits during startup, {@code up} must stop the other nodes, although its {@code
-   * LocalNode} objects for them predate their start and have no PIDs.
+   * When a node exits during startup, {@code quorate up} must stop the other nodes. This must work
+   * even though the command's {@code LocalNode} objects were created before the processes started
+   * and therefore contain no PIDs.
    */
   @Test
   void aNodeThatWasLookedUpBeforeItsStartIsStopped() throws Exception {
@@ -127,8 +128,8 @@ class LocalProcessTest {
   }
 
   /**
-   * A process's command line can be unreadable while the launcher is executing the JVM, so the
-   * start time alone must identify the node.
+   * The command line of a process can be unreadable while the launcher replaces itself with the
+   * JVM (exec). A node's process must therefore be identifiable by its start time alone.
    */
   @Test
   void identifiesANodeByStartTimeWithoutItsCommandLine() throws Exception {

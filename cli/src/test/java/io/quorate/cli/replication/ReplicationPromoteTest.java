@@ -143,8 +143,9 @@ class ReplicationPromoteTest {
   }
 
   /**
-   * Asserts that no promotion has taken effect: the members are still in the given epoch, none has
-   * stopped accepting entries, and the first one is the primary.
+   * Asserts that no promotion has taken effect. All members must still be in the given epoch (the
+   * tenure of a primary) and still accept log entries, and the first member must still be the
+   * primary.
    */
   private void assertUnchanged(long epoch, List<String> members) {
     for (var member : members) {
@@ -156,8 +157,9 @@ class ReplicationPromoteTest {
   }
 
   /**
-   * Blocks appends on a node and then writes the given number of entries. The node still serves
-   * other requests, and resumes appending when the returned future is completed.
+   * Blocks log appends on one node and then writes the given number of entries to the cluster, so
+   * that the node falls behind. The node still serves other requests. Completing the returned
+   * future unblocks the appends.
    */
   private CompletableFuture<Boolean> blockAppends(String node, QuorateClient client, int entries) {
     var id = inspect(node).getNodeId();

@@ -22,7 +22,10 @@ public final class SettingTables {
         .toList();
   }
 
-  /** Returns the setting names that are accepted for compatibility with other products' guides. */
+  /**
+   * Returns the alternative setting names that are accepted so that configuration examples written
+   * for other products also work.
+   */
   public static Collection<String> aliases() {
     return CompatibilityAliases.names();
   }

@@ -183,8 +183,9 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   /**
-   * Starts or polls a resync of the node. Starting a resync that is already in progress has no
-   * effect, so the request is safe to retry either way.
+   * Starts a resync (a full copy of the leader's data to the node) if {@code begin} is true, and
+   * otherwise polls its progress. The request is safe to retry, because starting a resync that is
+   * already running has no effect.
    */
   private ResyncStatus resync(String node, boolean begin) {
     var address =
@@ -228,8 +229,8 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   }
 
   /**
-   * Starts or polls a scrub. Starting a scrub that is already in progress has no effect, so the
-   * request is safe to retry either way.
+   * Starts a scrub (a comparison of the data on all nodes) or polls its progress. The request is
+   * safe to retry, because starting a scrub that is already running has no effect.
    */
   private ScrubReport scrub(ScrubRequest.Builder request) {
     return StatusDecoder.scrub(

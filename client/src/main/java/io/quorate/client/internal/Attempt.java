@@ -11,8 +11,9 @@ final class Attempt {
   final long startNanos;
 
   /**
-   * The {@link System#nanoTime} at which the response counts as overdue. Whenever this time is
-   * reached without a response, it is moved further into the future.
+   * The {@link System#nanoTime} after which the client considers the response overdue and may also
+   * try another node. Each time this deadline passes without a response, the client sets a later
+   * one.
    */
   long overdueAtNanos;
 

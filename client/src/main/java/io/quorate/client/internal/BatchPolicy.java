@@ -12,23 +12,24 @@ import java.util.concurrent.TimeUnit;
  */
 final class BatchPolicy {
   /**
-   * The round-trip time below which a node is assumed to have spare CPU, so frames are not delayed.
+   * The round-trip time below which a node is assumed to have spare CPU. Requests to such a node
+   * are sent immediately instead of being delayed for batching.
    */
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The maximum batching delay. Larger frames do not help when the latency comes from the network
-   * or a slow disk.
+   * The longest time that a request is delayed for batching. The delay is capped because larger
+   * batches do not help when the latency comes from the network or a slow disk.
    */
   static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
   /**
-   * A frame is sent without delay once the queued requests number at least 1/8 of the in-flight
-   * requests.
+   * A batch is sent immediately once it holds at least one eighth as many requests as are already
+   * in flight on the connection.
    */
   private static final int IN_FLIGHT_DIVISOR = 8;
 
-  /** The batching delay is at most 1/4 of the round-trip time. */
+  /** Requests are delayed for batching by at most a quarter of the node's round-trip time. */
   private static final int ROUND_TRIP_DIVISOR = 4;
 
   private BatchPolicy() {}

@@ -44,8 +44,8 @@ final class Call {
   long retryAt = NEVER;
 
   /**
-   * Whether the call may be retried before {@link #retryAt} if a new leader becomes known or a node
-   * reconnects.
+   * Whether the call may end its backoff early, before {@link #retryAt}, when the client learns of
+   * a new leader or reconnects to a node.
    */
   boolean wakeable;
 
@@ -60,7 +60,9 @@ final class Call {
   /** The node that received the last attempt. The next attempt prefers a different node. */
   @Nullable Endpoint lastNode;
 
-  /** When the timer must next check this call, in nanoseconds after {@link #started}. */
+  /**
+   * The time of this call's next timeout or retry check, in nanoseconds after {@link #started}.
+   */
   long dueAt;
 
   Call(Request request, CallScope scope) {

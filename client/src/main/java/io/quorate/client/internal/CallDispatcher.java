@@ -103,8 +103,9 @@ final class CallDispatcher implements Connection.Events {
         drainClosed();
       }
     } catch (Throwable e) {
-      // This exception propagates to the caller, so cancel the queued call. Otherwise it would
-      // still be sent the next time the event loop wakes up.
+      // The caller is about to receive this exception, so cancel the call that was just queued.
+      // Otherwise, the event loop would still send the request even though the caller saw a
+      // failure.
       var unused = scope.cancel();
       drainScheduled.set(false);
       throw e;
@@ -143,8 +144,8 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Fails all queued calls after the event loop has stopped. Safe on the caller's thread, because
-   * no other thread uses these calls.
+   * Fails all queued calls after the event loop has stopped. This method can safely run on the
+   * caller's thread, because no other thread uses these calls.
    */
   private void drainClosed() {
     drainScheduled.set(false);
@@ -236,8 +237,8 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Retries waiting calls without waiting out their backoff, if they allow that. Called when a node
-   * has connected or a new leader is known.
+   * Immediately retries the calls that are in backoff, except those that must wait for their full
+   * delay. Called when the client has connected to a node or learned of a new leader.
    */
   private void wakeAll() {
     for (var call : List.copyOf(waiting)) {
@@ -409,8 +410,9 @@ final class CallDispatcher implements Connection.Events {
       finish(call, CallFailure.rejected(call, error, replicated));
     } else if (error.getCode() == ErrorCode.OVERLOADED) {
       if (replicated && call.session != null) {
-        // The session has reached the server's limit of retained results. Free space by giving up
-        // on calls with an unknown outcome.
+        // The server keeps each write's result for deduplication, and this session has reached the
+        // limit on such results. Stop tracking writes with an unknown outcome, so that the server
+        // can discard old results.
         call.session.abandonBlockingUnknowns();
       }
       onOverloaded(call, error);

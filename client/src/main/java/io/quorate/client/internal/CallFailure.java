@@ -35,8 +35,9 @@ record CallFailure(QuorateException exception) {
     if (reported == io.quorate.proto.v1.Outcome.APPLIED) {
       return Outcome.APPLIED;
     }
-    // A result that the server recorded in the client's session is final for all attempts of this
-    // write. Any other error describes only one attempt.
+    // If the server stored this error in the client's session as the result of the write, every
+    // retry gets the same error, so the outcome is final. Any other error applies to only one
+    // attempt.
     var recorded =
         switch (code) {
           case ABANDONED, PRECONDITION_FAILED -> true;
@@ -52,8 +53,9 @@ record CallFailure(QuorateException exception) {
   }
 
   /**
-   * Returns the failure for a call whose deadline has passed. If no attempt is pending and the
-   * outcome is known, the failure carries the code of the last error response.
+   * Returns the failure for a call whose deadline has passed. If no attempt is still in flight and
+   * the client knows whether the call took effect, the failure uses the error code of the last
+   * response.
    */
   static CallFailure timedOut(Call call) {
     var timeoutText =
@@ -119,7 +121,8 @@ record CallFailure(QuorateException exception) {
     var message = new StringBuilder(summary);
     if (history.size() > 1 || (error == null && !history.isEmpty())) {
       var last = history.get(history.size() - 1);
-      // Name the node that returned the error, without repeating the error's text.
+      // Add the name of the node that returned the error to the exception message, but do not
+      // include the error text twice.
       var duplicateText =
           error != null && summary.endsWith(error.getMessage()) ? error.getMessage() : "";
       message.append(" (").append(last.replace(duplicateText, "").strip()).append(')');

@@ -33,8 +33,9 @@ record CallOptions(
   }
 
   /**
-   * Returns options whose reads reflect at least the given token. With SESSION consistency the
-   * token is an additional requirement; any other level is replaced by AT_LEAST.
+   * Returns a copy whose reads see at least the log position in the given consistency token. With
+   * SESSION consistency, reads must satisfy both this token and the session's own token. Any other
+   * consistency level is replaced by AT_LEAST.
    */
   CallOptions withToken(ConsistencyToken minToken) {
     var requested =

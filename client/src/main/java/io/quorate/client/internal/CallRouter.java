@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /** Chooses the node for the next attempt of a call. Confined to the event loop. */
 final class CallRouter {
   /**
-   * The fraction of NEAREST reads that go to nodes in round-robin order, to detect when another
-   * node has become the fastest.
+   * The fraction of reads with the NEAREST read preference that are spread round-robin over all
+   * nodes. These reads keep the latency measurements current, so the client notices when another
+   * node becomes the fastest.
    */
   private static final double EXPLORE_RATIO = 0.03;
 
@@ -74,8 +75,8 @@ final class CallRouter {
   }
 
   /**
-   * Picks the next node in round-robin order. Skips {@code last}, suspect nodes and nodes that do
-   * not serve reads, unless there is no alternative.
+   * Picks the next node in round-robin order. Unless there is no alternative, skips the node of
+   * the previous attempt ({@code last}), unresponsive nodes, and nodes that do not serve reads.
    */
   private @Nullable Endpoint roundRobin(List<Endpoint> candidates, @Nullable Endpoint last) {
     if (candidates.isEmpty()) {

@@ -42,7 +42,8 @@ final class CallScope {
   }
 
   /**
-   * Clears the current call, so that holding on to this scope does not retain the call's response.
+   * Drops the reference to the most recent request, so that its response can be garbage collected
+   * while this scope is still in use.
    */
   void clearCurrent() {
     current = null;
@@ -66,7 +67,10 @@ final class CallScope {
     return cancelled;
   }
 
-  /** Prevents further requests from starting, and returns the current call, if any. */
+  /**
+   * Marks the API call as cancelled, so that it starts no further requests. Returns the request in
+   * progress, or null if there is none.
+   */
   @Nullable Call cancel() {
     cancelled = true;
     return current;

@@ -26,7 +26,10 @@ final class ChannelFactory {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final int WINDOW_BYTES = 4 << 20;
 
-  /** The interceptor that attaches the cluster's identity to every call on these channels. */
+  /**
+   * The interceptor that adds the expected cluster ID and epoch to every gRPC call, so that nodes
+   * of other clusters reject the call.
+   */
   final ClusterIdentity identity = new ClusterIdentity();
 
   private final ClientEventLoop loop;

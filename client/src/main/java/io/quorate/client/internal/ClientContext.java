@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientContext {
   /**
-   * How long past its deadline a blocking call waits for the event loop, which may be delayed on a
-   * stalled machine.
+   * The extra time after its deadline that a blocking call waits for the event loop to complete
+   * it. The event loop can run late on an overloaded machine.
    */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -134,16 +134,17 @@ final class ClientContext {
   }
 
   /**
-   * A started call that a thread will later block on. {@code result} completes on the event loop
-   * and must not be exposed to the application.
+   * A call in progress, whose result a thread can wait for later. The {@code result} future
+   * completes on the event loop, so it must not be exposed to application code, which could block
+   * the loop.
    */
   record Pending<T>(ClientContext context, CallScope scope, CompletableFuture<T> result) {
     T await() {
       try {
         return get(result, scope);
       } catch (InterruptedException interrupted) {
-        // Cancel the call. The event loop then completes it promptly and reports whether it was
-        // applied.
+        // Cancel the call. The event loop then fails the call promptly, with an exception that
+        // says whether the write may have been applied.
         context.calls.cancel(scope);
         try {
           return result.join();
@@ -179,8 +180,8 @@ final class ClientContext {
       } catch (ExecutionException failed) {
         throw withCallerStack(failed);
       } catch (TimeoutException e) {
-        // Time out only if the deadline is unchanged. A chunked call may have restarted its timeout
-        // meanwhile.
+        // Report a timeout only if the deadline has not moved. A call that sends several requests,
+        // such as a large delete, restarts its timeout after each request.
         if (scope.deadline() == deadline) {
           throw stalled(scope.current());
         }

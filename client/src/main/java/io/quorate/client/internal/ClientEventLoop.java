@@ -37,8 +37,8 @@ final class ClientEventLoop {
   }
 
   /**
-   * Creates the event loop group with an API that Netty 4.2 deprecates, because the gRPC version in
-   * Spring Boot 4.1.0 still uses Netty 4.1.
+   * Creates the event loop group. This method uses an API that is deprecated in Netty 4.2, because
+   * the client must also run on Netty 4.1, which the gRPC version in Spring Boot 4.1.0 still uses.
    */
   @SuppressWarnings("deprecation")
   private static EventLoopGroup group(ThreadFactory threads) {
@@ -102,8 +102,8 @@ final class ClientEventLoop {
   }
 
   /**
-   * Runs a task and logs any exception, so that one failing task does not affect the others. The
-   * affected calls still complete at their deadlines.
+   * Runs a task and logs any exception, so that one failing task does not affect other tasks. Any
+   * client call that the failed task should have completed will time out instead.
    */
   private static void runGuarded(Runnable task) {
     try {

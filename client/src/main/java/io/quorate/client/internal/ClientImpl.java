@@ -46,7 +46,8 @@ public final class ClientImpl implements QuorateClient {
 
   public ClientImpl(
       ClientSettings settings, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
-    // Open the history file first, so that no thread has been started if it fails.
+    // Open the operation history file first, so that no threads are leaked if the file cannot be
+    // opened.
     log = recording == null ? null : new OperationRecorder(recording, settings);
     context = new ClientContext(settings, callbacks);
     kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
@@ -130,8 +131,8 @@ public final class ClientImpl implements QuorateClient {
         })) {
       await(stopped, CLOSE_TIMEOUT);
     }
-    // New renewals now fail because the client is closed. Existing renewers must be closed
-    // explicitly, since their timers will never fire.
+    // Stop the background lease renewers explicitly. The client is now closed, so their timers
+    // will never fire and they would not stop by themselves.
     context.renewers.forEach(LeaseRenewer::close);
     if (log != null) {
       log.close();
@@ -147,7 +148,10 @@ public final class ClientImpl implements QuorateClient {
     }
   }
 
-  /** Waits for the latch. An interrupt only cuts the wait short. */
+  /**
+   * Waits for the latch until the timeout. If the thread is interrupted, returns early without
+   * throwing.
+   */
   private static void await(CountDownLatch latch, Duration timeout) {
     try {
       var unused = latch.await(timeout.toMillis(), TimeUnit.MILLISECONDS);

@@ -15,9 +15,9 @@ import io.quorate.proto.v1.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which cluster this client is bound to: the cluster of the first node that responded, at
- * the highest epoch that any node has reported. Every gRPC call carries this identity in a header
- * (see group.proto), so that nodes of other clusters reject the call.
+ * Binds the client to the cluster of the first node that responds. Every gRPC call carries that
+ * cluster's ID and the highest known epoch (the tenure of a primary) in a header, so that nodes of
+ * other clusters reject the call. See group.proto.
  */
 final class ClusterIdentity implements ClientInterceptor {
   private static final Metadata.Key<byte[]> HEADER =
@@ -36,8 +36,8 @@ final class ClusterIdentity implements ClientInterceptor {
     if (found == null) {
       return null;
     }
-    // On the next connection attempt, the node itself rejects the client with a more detailed
-    // error.
+    // A brief error is enough here. When the client reconnects, it sends its cluster ID, and the
+    // node rejects the connection with a more detailed error.
     if (current != null && !current.getGroupId().equals(found.getGroupId())) {
       return rejection(
           ErrorCode.WRONG_CLUSTER,
@@ -51,8 +51,8 @@ final class ClusterIdentity implements ClientInterceptor {
   }
 
   /**
-   * Advances to an epoch that a node has reported, if it is newer. Must be called on the event
-   * loop.
+   * Records an epoch number that a node has reported, if it is higher than the highest epoch known
+   * so far. Must be called on the event loop.
    */
   void advanceEpoch(long epoch) {
     var current = group;

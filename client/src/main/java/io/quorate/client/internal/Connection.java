@@ -43,8 +43,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   static final String OUTDATED_EPOCH = "the node is in an outdated epoch";
 
   /**
-   * How long a connection counts as busy after a thread has obtained it for a unary gRPC call. This
-   * gives the thread time to start the call.
+   * How long a connection counts as busy after it has been handed to an application thread for a
+   * unary gRPC call. This keeps the connection from being closed as idle before the thread has
+   * started the call.
    */
   private static final long HAND_OUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -78,10 +79,13 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private boolean closed;
   private boolean flushQueued;
 
-  /** Whether a delayed flush is scheduled so that more requests can join the frame. */
+  /**
+   * Whether sending has been postponed briefly so that more requests can be batched into one
+   * message.
+   */
   private boolean flushDelayed;
 
-  /** Whether the queue contains a read. */
+  /** Whether the queue of unsent requests contains a read. */
   private boolean hasQueuedRead;
 
   private long epoch;
@@ -133,7 +137,10 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     handedOutNanos = System.nanoTime();
   }
 
-  /** Returns whether no stream request or unary call is queued, in flight, or about to start. */
+  /**
+   * Returns whether the connection is unused, with no requests queued, in flight or about to
+   * start.
+   */
   boolean isIdle() {
     return queue.isEmpty()
         && sent.isEmpty()
@@ -156,8 +163,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Abandons an attempt whose call has completed. Its response will be ignored, and if it is still
-   * queued it will never be sent.
+   * Discards an attempt that is no longer needed because its call has completed. If the request is
+   * still queued, it is never sent. If it was already sent, its response is ignored.
    */
   void abandon(Attempt attempt) {
     attempt.abandoned = true;
@@ -193,8 +200,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Returns how long to delay the next frame for batching. If a read is queued, the delay is based
-   * on read latency, so that fast reads are not held up because writes are slow.
+   * Returns how long to wait for more requests before sending the next batch. If a read is queued,
+   * the delay is derived from the read latency alone, so that slow writes do not hold up fast
+   * reads.
    */
   private long batchDelayNanos() {
     var roundTrip = hasQueuedRead ? node.readRoundTrip : node.roundTrip;
@@ -240,8 +248,9 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Verifies the node's cluster and epoch. Headers arrive before the first frame, so no request or
-   * response is exchanged before this check.
+   * Verifies that the node belongs to the client's cluster and is not in an outdated epoch. gRPC
+   * delivers the response headers before any message, so this check runs before any request is
+   * sent.
    */
   @Override
   public void onHeaders(Metadata headers) {
@@ -279,8 +288,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     }
     for (var reply : frame.getRepliesList()) {
       if (reply.hasWrite() && reply.getWrite().getToken().getEpoch() < identity.epoch()) {
-        // A write acknowledged in an older epoch may be lost. Close the connection so that the
-        // write is resent to the new primary.
+        // The node is in an older epoch, so it may be a former primary whose acknowledged writes
+        // will be lost. Close the connection so that pending writes are resent to the new primary.
         close(OUTDATED_EPOCH);
         return;
       }
@@ -290,8 +299,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
       }
     }
     if (flushDelayed) {
-      // These responses reduced the number of requests in flight, so the delayed frame may be ready
-      // to send.
+      // The batching delay depends on the number of requests in flight, which has just dropped.
+      // Check whether the queued requests can now be sent.
       flush();
     }
   }

@@ -9,9 +9,9 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Rejects delete filters that were built from an empty list or map and would therefore match every
- * document. The server performs the same check, but cannot distinguish an empty map from {@link
- * Filter#all()}.
+ * Protects against accidentally deleting all documents, by rejecting a filter that matches
+ * everything only because it was built from an empty list or map. The server has the same check,
+ * but cannot distinguish an empty map from an intentional {@link Filter#all()}.
  */
 final class DeleteFilterValidator {
   private DeleteFilterValidator() {}
@@ -48,7 +48,7 @@ final class DeleteFilterValidator {
       case "$not" -> isAlways(!result, value);
       case "$in" -> !result && isEmptyList(value);
       case "$nin" -> result && isEmptyList(value);
-      default -> isAlways(result, value); // A field name, with its operators.
+      default -> isAlways(result, value); // The key is a field name, so check its operators.
     };
   }
 

@@ -110,8 +110,8 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   /**
-   * Retries a write whose precondition failed, until the deadline. This is safe because such a
-   * write has no effect.
+   * Retries a conditional write until it succeeds or the deadline passes. Retrying is safe,
+   * because a write whose precondition failed has no effect.
    */
   private static <T> CompletableFuture<T> retryConflict(
       CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {
@@ -324,8 +324,8 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   /**
-   * Converts the failure of one chunk into the failure of the entire delete, which may have been
-   * partially applied.
+   * Builds the error for a multi-request delete after one of its requests has failed. If earlier
+   * requests deleted documents, the error reports that the delete was partially applied.
    */
   private static <T> CompletableFuture<T> chunkFailure(
       DeleteDocumentsResult before, Throwable failure, boolean isLast) {

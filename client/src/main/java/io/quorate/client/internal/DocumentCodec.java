@@ -86,7 +86,7 @@ final class DocumentCodec {
     return put.build();
   }
 
-  /** Checks document IDs before they are sent. */
+  /** Validates document IDs before they are sent to the server. */
   static List<String> ids(List<String> ids) {
     return ids.stream().map(id -> requireValidUnicode("a document ID", id)).toList();
   }

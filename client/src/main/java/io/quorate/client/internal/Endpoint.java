@@ -31,12 +31,15 @@ final class Endpoint {
    */
   String id = "";
 
-  /** Whether the topology lists this address, as opposed to it being only a seed address. */
+  /**
+   * Whether this address belongs to a known cluster member. False if it is only a seed address
+   * from the client's configuration.
+   */
   boolean member;
 
   /**
-   * Whether this seed address is used in place of a member's advertised address, because it reaches
-   * the same node and the advertised address is not connected.
+   * Whether the client reaches a member through this configured seed address, because it has no
+   * connection to the address that the member advertises.
    */
   boolean substitute;
 
@@ -71,8 +74,8 @@ final class Endpoint {
   @Nullable Error rejection;
 
   /**
-   * Whether a response from the node is overdue. A suspect node is pinged, and avoided until it
-   * responds.
+   * Whether a response from the node is overdue. The client pings such a node and routes requests
+   * elsewhere until the node responds.
    */
   boolean suspect;
 

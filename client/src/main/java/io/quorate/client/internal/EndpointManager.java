@@ -42,12 +42,16 @@ final class EndpointManager {
   private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
 
   /**
-   * How long the client keeps its connections to nodes that are still in the previous epoch. This
-   * gives them time to switch, since all members enter a new epoch at nearly the same time.
+   * How long the client keeps its connections to nodes that still report the previous epoch (the
+   * tenure of a primary) after it learns of a new one. All members switch at nearly the same time,
+   * so a short wait avoids needless reconnects.
    */
   private static final long EPOCH_GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The time within which a restarting node is expected to be back. */
+  /**
+   * How long the client allows an unreachable node to restart before it reports a "wrong cluster"
+   * error from another node.
+   */
   private static final long RESTART_GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final ClientEventLoop loop;
@@ -73,7 +77,8 @@ final class EndpointManager {
   private boolean closed;
 
   /**
-   * Creates the member table. If {@code discover} is false, the client connects only to the seeds.
+   * Creates an endpoint manager. If {@code discover} is false, the client connects only to the
+   * configured seed addresses, and not to the other cluster members.
    */
   EndpointManager(
       Collection<String> seeds,
@@ -281,8 +286,9 @@ final class EndpointManager {
   }
 
   /**
-   * Marks a node as suspect because a response is overdue. The client pings the node and avoids it
-   * until it responds, and closes the connection if it does not.
+   * Marks a node as possibly failed because a response is overdue. The client pings the node and
+   * routes requests elsewhere in the meantime. If the ping gets no response, the client closes the
+   * connection.
    */
   void suspect(Endpoint node) {
     var connection = node.connection;
@@ -325,8 +331,9 @@ final class EndpointManager {
     if (older && leader != null && leader.isUp()) {
       return false;
     }
-    // A follower that has lost contact with the leader reports no leader for the same term. Trust
-    // such a report only if it comes from the leader itself.
+    // A follower that has lost contact with the leader reports that the current term has no
+    // leader, although the leader may be healthy. Forget the known leader only if the leader
+    // itself sends such a report.
     if (pushed.getTerm() == current.term()
         && pushed.getLeader().isEmpty()
         && leader != null
@@ -343,7 +350,7 @@ final class EndpointManager {
         && (topology.term() != current.term() || !topology.leader().equals(current.leader()));
   }
 
-  /** Applies the leader hint from a node's error response. */
+  /** Updates the known leader from the address that a node included in an error response. */
   void applyLeaderHint(String address) {
     if (topology.nodes().stream().anyMatch(node -> node.address().equals(address))) {
       setTopology(new Topology(topology.term(), Optional.of(address), topology.nodes()));
@@ -397,8 +404,9 @@ final class EndpointManager {
   }
 
   /**
-   * Once a member is connected, drops the endpoints that are no longer needed: former members, and
-   * seed addresses that duplicate a member's reachable advertised address.
+   * Removes the endpoints of former members, and seed addresses of nodes that are already
+   * reachable at their advertised address. Does nothing until the client is connected to at least
+   * one member.
    */
   private void dropUnusedEndpoints() {
     if (nodes.values().stream().noneMatch(node -> node.member && node.isUp())) {
@@ -446,9 +454,9 @@ final class EndpointManager {
   }
 
   /**
-   * Returns the "wrong cluster" error that a node has sent, if further retries are pointless: no
-   * node of the client's own cluster is connected, and the unreachable nodes have had time to
-   * restart. Returns null otherwise.
+   * Returns the "wrong cluster" error that a node has sent, or null if there is none or a retry
+   * might still succeed. Retrying is pointless once no node of the client's own cluster is
+   * connected and the unreachable nodes have had time to restart.
    */
   @Nullable Error wrongClusterError() {
     if (nodes.values().stream().anyMatch(Endpoint::isUp)) {

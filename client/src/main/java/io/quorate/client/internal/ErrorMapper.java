@@ -112,8 +112,9 @@ final class ErrorMapper {
   }
 
   /**
-   * Returns the outcome stated in the error, or else the outcome that its code implies. Returns
-   * UNKNOWN if neither is conclusive.
+   * Returns whether the failed operation was applied. Uses the error's outcome field if it is set,
+   * and otherwise infers the outcome from the error code. Returns UNKNOWN if the code does not
+   * imply an outcome.
    */
   static Outcome outcome(Error error) {
     if (error.getOutcome() != Outcome.OUTCOME_UNSPECIFIED

@@ -27,8 +27,8 @@ final class InFlightLimiter {
   }
 
   private int units(long bytes) {
-    // A call that exceeds the entire budget is admitted alone; the server will reject it as too
-    // large.
+    // Cap the cost at the limiter's total capacity, so that an oversized call can still run once
+    // no other call is in flight. The server will then reject the call as too large.
     return (int) Math.min(maxUnits, 1 + bytes / UNIT_BYTES);
   }
 

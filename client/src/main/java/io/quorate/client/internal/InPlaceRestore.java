@@ -66,8 +66,8 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
                 Outcome.NOT_APPLIED,
                 "interrupted before the restore started"));
       }
-      // Keep polling nodes that have finished, because a node that is no longer polled discards its
-      // copy of the backup.
+      // Keep polling the nodes that have finished downloading the backup, because a node discards
+      // its download when the client stops polling it.
       for (var node : nodes) {
         copies.computeIfPresent(
             node.name(),

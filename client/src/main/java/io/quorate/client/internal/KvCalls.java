@@ -142,8 +142,8 @@ class KvCalls {
   }
 
   /**
-   * Converts the failure of one chunk into the failure of the entire range delete. {@code before}
-   * is the number of keys that earlier chunks deleted.
+   * Builds the error for a multi-request range delete after one of its requests has failed. {@code
+   * before} is the number of keys that the earlier requests deleted.
    */
   private static Throwable rangeFailure(long before, Throwable failure) {
     if (failure instanceof ConcernNotMetException unmet
@@ -163,8 +163,9 @@ class KvCalls {
   }
 
   /**
-   * Returns the failure of a delete that was partially applied. Its outcome is UNKNOWN, regardless
-   * of the outcome of the last chunk.
+   * Returns the exception for a multi-request delete that failed after deleting some of the data.
+   * The exception always reports an UNKNOWN outcome, even if the failed request itself had no
+   * effect.
    */
   static QuorateException partiallyDeleted(String deleted, Throwable failure) {
     return incomplete(
@@ -229,8 +230,9 @@ class KvCalls {
   }
 
   /**
-   * Determines the outcome of an earlier write. The request is idempotent: it always returns the
-   * same result.
+   * Asks the cluster whether an earlier write was applied. If the write was not applied, the
+   * cluster also prevents it from being applied later, so repeating the request returns the same
+   * result.
    */
   CompletableFuture<OperationOutcome> resolve(OperationId id, CallScope scope) {
     var operation =
@@ -243,8 +245,8 @@ class KvCalls {
         .submit(new Request.Write(operation, null, false), scope)
         .thenApply(
             response -> {
-              // If the response arrived before this stage was attached, the stage runs on the
-              // caller's thread.
+              // Switch to the event loop explicitly. If the future was already complete, this
+              // callback is running on the caller's thread.
               context.loop.run(() -> context.calls.sessions().onResolved(id));
               return toOutcome(id, response.reply().getWrite());
             });
@@ -331,8 +333,8 @@ class KvCalls {
         .whenComplete(
             (found, failure) -> {
               resetTokenIfLost(sent, read, failure);
-              // Release the raw response, because a prefetched page may keep this scope alive for a
-              // long time.
+              // Drop the scope's reference to the raw response to save memory. A prefetched scan
+              // page can keep the scope alive for a long time.
               scope.clearCurrent();
             });
   }
@@ -369,7 +371,8 @@ class KvCalls {
     if (consistency.equals(Consistency.SESSION)) {
       options.setConsistency(io.quorate.proto.v1.Consistency.SESSION);
       if (session != null) {
-        // Send a token from a different cluster unchanged, so that the node rejects it.
+        // If the application's consistency token comes from a different cluster, do not merge it
+        // with the session's token. Send it unchanged so that the node rejects it.
         var same = token == null || token.group().equals(session.group());
         options.setToken(
             ProtoEncoder.token(token == null ? session : same ? session.max(token) : token));
@@ -395,9 +398,10 @@ class KvCalls {
   }
 
   /**
-   * Resets the session token if a read failed because the write it refers to was rolled back. The
-   * caller gets the error once, and later reads succeed. A failure caused by a token that the
-   * application supplied leaves the session token unchanged.
+   * Resets the session's consistency token if a read failed because the token refers to a
+   * rolled-back write. The caller thus gets the error only once, and later reads succeed. The
+   * session's token is left unchanged if the failure was caused by a token that the application
+   * supplied.
    */
   private void resetTokenIfLost(
       @Nullable ConsistencyToken sent, ReadRequest request, @Nullable Throwable failure) {

@@ -35,8 +35,8 @@ record LeaseCalls(KvCalls kv) {
   }
 
   /**
-   * Revokes a lease and returns the number of keys that the first log entry deleted. The server
-   * deletes any remaining keys automatically.
+   * Revokes a lease and returns the number of attached keys that were deleted immediately. If the
+   * lease has too many keys for one log entry, the server deletes the rest in the background.
    */
   CompletableFuture<Long> revoke(CallOptions callOptions, long id, CallScope scope) {
     var revoke = LeaseRevoke.newBuilder().setLeaseId(id);

@@ -14,9 +14,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews one lease periodically on the event loop. If renewals fail, the lease is reported as
- * expired according to the local monotonic clock. This is conservative: the client counts the TTL
- * from when it sent a renewal, and the cluster from when the renewal arrived.
+ * Renews one lease periodically on the event loop. If renewals keep failing, the renewer uses the
+ * local monotonic clock to report the lease as expired. It does so before the cluster expires the
+ * lease, because the client counts the TTL from when it sent a renewal, whereas the cluster counts
+ * from when the renewal arrived.
  */
 final class LeaseRenewer implements LeaseKeepAlive {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);

@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects acknowledged writes that were lost in a failover. After an epoch change, or after a
- * leader change that follows a tentative put (one acknowledged before commit), new calls are held
- * until the client has verified that its last acknowledged write still exists. If the write is
- * gone, one of the waiting calls fails with {@link WriteLostException} and has no effect. Confined
- * to the event loop.
+ * Detects acknowledged writes that were lost in a failover. A write can be lost when a new primary
+ * is promoted, or when the leader changes after acknowledging an uncommitted put. After either
+ * event, this class holds back new calls until it has verified that the client's last acknowledged
+ * write still exists. If the write is gone, one of the waiting calls fails with {@link
+ * WriteLostException} and has no effect. Confined to the event loop.
  */
 final class LostWriteCheck {
   private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("?");
@@ -31,7 +31,7 @@ final class LostWriteCheck {
   private final ClusterIdentity identity;
   private final List<Call> held = new ArrayList<>();
 
-  /** The highest term that any node has reported. */
+  /** The highest Raft term that any node has reported. */
   private long term;
 
   /**
@@ -59,8 +59,10 @@ final class LostWriteCheck {
   }
 
   /**
-   * Holds the call if an earlier write must be verified first, and returns whether it did. A held
-   * call is retried or failed when the check completes.
+   * Holds back the call if the client must first verify that its last write survived a failover.
+   * The call is retried or failed when the verification completes.
+   *
+   * @return whether the call was held back
    */
   boolean holdIfUnverified(Call call) {
     var write = token.unverifiedWrite(identity.epoch());
@@ -69,7 +71,8 @@ final class LostWriteCheck {
 
   /**
    * Like {@link #holdIfUnverified(Call)}, but for a read whose response has already arrived. The
-   * response may come from a new leader that lacks a put that was acknowledged before commit.
+   * response may come from a new leader that is missing a put, if the old leader acknowledged the
+   * put before committing it.
    */
   boolean holdReadIfUnverified(Call read) {
     return holdIfUnverified(read, unverifiedTentative());
@@ -104,9 +107,10 @@ final class LostWriteCheck {
   }
 
   /**
-   * Returns whether a call must wait for the lost-write check. Writes that may already have been
-   * sent are exempt, as are reads that allow stale data. So are lease operations, because a
-   * background lease renewer would hide the error from the application.
+   * Returns whether a call must wait until the client has verified that its last write survived a
+   * failover. Writes that may already have been sent do not wait, and neither do reads that allow
+   * stale data. Lease operations are also exempt, because a background lease renewal could receive
+   * the lost-write error and the application would never see it.
    */
   private static boolean isSubjectToCheck(Call call) {
     if (call.request instanceof Request.Write write) {
@@ -150,15 +154,16 @@ final class LostWriteCheck {
     if (cause instanceof WriteLostException lost) {
       var firstPending = waiting.stream().filter(call -> !call.done).findFirst();
       if (firstPending.isEmpty()) {
-        // No call is waiting to receive the error. The next call runs the check again and reports
-        // the lost write.
+        // The write was lost, but no call is waiting to receive the error. The next call will
+        // repeat the verification and report the loss.
         return;
       }
       token.forget(write, identity.epoch());
       calls.sessions().forget();
       calls.fail(firstPending.get(), lost);
     } else if (cause != null && isPermanent(cause) && token.isTentative(write)) {
-      // The check could not determine whether the write survived, so the next call runs it again.
+      // It is still unknown whether the last write survived the failover. Fail the waiting calls;
+      // the next call will repeat the verification.
       waiting.forEach(call -> calls.fail(call, ClientContext.withCallerStack(cause)));
       return;
     } else if (response == null
@@ -166,15 +171,18 @@ final class LostWriteCheck {
         : response.connection().epoch() >= identity.epoch()) {
       token.markVerified(write);
     } else {
-      // A transient error or a response from an older epoch does not show whether the write
-      // survived, so check again.
+      // A transient error or a response from an outdated node does not show whether the last write
+      // survived the failover. Retry the waiting calls, which repeats the verification.
       waiting.forEach(calls::attemptSoon);
       return;
     }
     waiting.forEach(calls::attempt);
   }
 
-  /** Returns whether the error is permanent, so that the held calls would fail in the same way. */
+  /**
+   * Returns whether the error is permanent, meaning that the calls waiting for the lost-write
+   * check would fail with the same error.
+   */
   private static boolean isPermanent(@Nullable Throwable cause) {
     return !(cause instanceof EpochChangedException)
         && !(cause instanceof QuorateException exception && exception.retryable());

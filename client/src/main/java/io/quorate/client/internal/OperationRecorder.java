@@ -43,19 +43,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the client's operations in a {@link Recorder}, modeling each key as a register.
+ * Writes the client's operations to a Jepsen-style history for consistency checking, using a
+ * {@link Recorder}. Each key is modeled as a register.
  *
  * <ul>
- *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
- *       a version precondition records the expected version and, if it is rejected, the actual
- *       version.
- *   <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
- *       at any time.
- *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
- *       branch is known, either branch may have run.
- *   <li>NOT_APPLIED is recorded as {@code fail}. UNKNOWN, a put acknowledged before commit, and an
- *       internal error are recorded as {@code info}. A write whose concern was not met is {@code
- *       ok}, because it remains applied. A failed read is always {@code fail}.
+ * <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with a
+ * version precondition records the expected version and, if it is rejected, the actual version.
+ * <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
+ * at any time.
+ * <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
+ * branch is known, either branch may have run.
+ * <li>An operation that was not applied is recorded as {@code fail}, as is every failed read. An
+ * unknown outcome, a put acknowledged before commit, and an internal error are recorded as {@code
+ * info} (indeterminate). A write that did not meet its write concern is {@code ok}, because it
+ * remains applied.
  * </ul>
  */
 final class OperationRecorder implements AutoCloseable {
@@ -178,8 +179,8 @@ final class OperationRecorder implements AutoCloseable {
   }
 
   /**
-   * One recorded operation of a transaction and, for a put with a lease, the delete that models the
-   * lease's expiry.
+   * The history entries for one operation of a transaction. A put with a lease has a second entry,
+   * a delete that models the expiry of the lease.
    */
   private record Step(
       @Nullable RecordedOperation recorded, @Nullable RecordedOperation leaseExpiry) {
@@ -250,8 +251,8 @@ final class OperationRecorder implements AutoCloseable {
   }
 
   /**
-   * Records a delete of the key in the history to model the expiry of its lease, which may happen
-   * at any time.
+   * Adds a delete of the key to the recorded history. The delete models the expiry of the key's
+   * lease, which may happen at any time.
    */
   private RecordedOperation leaseExpiry(Bytes key) {
     return invoke(OperationKind.DELETE, key, null);

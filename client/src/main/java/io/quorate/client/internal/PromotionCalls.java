@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /**
- * Sends a promotion request to any reachable node. Uses a dedicated connection, because members
- * that are waiting for a leader serve no other requests, and other members may close all client
- * connections during the promotion.
+ * Sends a request to promote a new primary to any reachable node. The request uses a dedicated
+ * connection, because the client's regular connections are unreliable at this point. A member
+ * without a leader does not serve them, and other members may close them during the promotion.
  */
 record PromotionCalls(
     UnaryCalls unary, Duration timeout, MethodDescriptor<PromotionRequest, PromotionReply> method) {

@@ -92,8 +92,8 @@ final class ProtoDecoder {
   }
 
   /**
-   * Converts the protobuf result of an applied operation. The caller must already have turned a
-   * rejection into an exception.
+   * Converts the protobuf result of a successful operation. The caller must handle rejected
+   * operations before calling this method.
    */
   static OpResult result(OperationResult result) {
     return switch (result.getKindCase()) {
@@ -124,7 +124,8 @@ final class ProtoDecoder {
       case GET -> new OpResult.Get(found(result.getGet()));
       case LEASE -> {
         var lease = result.getLease();
-        // Drop the recorded remaining time, because the lease may have been granted long ago.
+        // This stored result may be old, so the lease's remaining time in it is out of date. Clear
+        // that field.
         var recorded = lease(lease.toBuilder().clearRemainingMs().build(), System.nanoTime());
         yield new OpResult.LeaseChange(recorded, lease.getKeysDeleted(), lease.getMore());
       }

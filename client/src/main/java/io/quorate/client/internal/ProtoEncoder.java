@@ -38,18 +38,20 @@ final class ProtoEncoder {
   }
 
   /**
-   * A client-side marker for the "committed" write concern. The marker is never sent. Instead, the
-   * request omits the concern and tells the leader not to acknowledge the write before it commits.
+   * A client-side sentinel for the "committed" write concern, which is never sent to the server.
+   * For this sentinel, the request omits the write concern and instead tells the leader not to
+   * acknowledge the write before it is committed.
    */
   static final Concern COMMITTED = Concern.newBuilder().setKind(Concern.Kind.DEFAULT).build();
 
   /**
-   * Converts a write concern. Returns null for the default concern of the cluster's replication
-   * mode.
+   * Converts a write concern to its protobuf form. Returns null for the default write concern,
+   * which depends on the cluster's replication mode.
    */
   static @Nullable Concern concern(WriteConcern concern) {
     if (concern.equals(WriteConcern.DEFAULT)) {
-      // Omit the concern from the request. Older Quorate servers interpret that as a majority.
+      // Omit the write concern so that the server applies its default. Older Quorate servers
+      // default to a majority.
       return null;
     }
     var kind =

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Determines which members may serve reads by merging the topologies that nodes push to the client.
- * The leader's report decides which members lag too far behind, and each node's own report decides
- * its read settings, because a follower's information about other nodes may be stale. Confined to
- * the event loop.
+ * Merges the cluster topologies that different nodes push to the client, to determine which
+ * members may serve reads. A follower's information about other nodes may be stale. This class
+ * therefore trusts only the leader about which members are lagging, and only each node itself
+ * about its own region and read weight. Confined to the event loop.
  */
 final class ReadableMembers {
   /** Each node's latest description of itself, by node ID. */
@@ -20,7 +20,9 @@ final class ReadableMembers {
   private final Set<String> lagging = new HashSet<>();
 
   /**
-   * Records a pushed topology and returns it with the most authoritative information for each node.
+   * Records a topology that a node has pushed to the client. Returns a copy in which each member's
+   * lag status comes from the leader and its read settings come from the member itself, where
+   * those reports are available.
    */
   Topology merge(Topology pushed) {
     for (var node : pushed.getNodesList()) {

@@ -16,11 +16,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Determines which rolled-back keys and documents are superseded by later changes (design 042).
+ * Detects which rolled-back keys and documents have been changed again since the rollback, so that
+ * replaying the lost writes does not overwrite newer data (design 042).
  *
- * <p>"Later" compares log positions by term first. Indexes are reused after a restore or a forced
- * promotion, but terms are not. Add the records and replay writes first, then observe changes in
- * any order. Memory use is proportional to the rollback, not to the changes. Not thread-safe.
+ * <p>Changes are ordered by term and then by log index, because indexes are reused after a restore
+ * or a forced promotion, whereas terms are not. Callers must first add the rolled-back records and
+ * the writes of earlier replays, and can then pass in changes in any order. Memory use is
+ * proportional to the size of the rollback, not to the number of changes. Not thread-safe.
  */
 final class ReplayConflicts {
   private static final Comparator<ChangeHeader> BY_POSITION =
@@ -36,8 +38,8 @@ final class ReplayConflicts {
   }
 
   /**
-   * The log position of the last rolled-back write. It is used for records that do not say which
-   * operation wrote them, as in rollback files from older Quorate versions.
+   * The log position of the last rolled-back write. It serves as the default position for records
+   * that have none of their own, such as those in rollback files from older Quorate versions.
    */
   private final ChangeHeader end;
 
@@ -62,7 +64,9 @@ final class ReplayConflicts {
   }
 
   /**
-   * Registers a rolled-back operation, to detect whether its client later retried or resolved it.
+   * Registers a rolled-back operation, in order to detect whether its client has since retried it
+   * or asked the cluster for its final outcome. In either case, the operation must not be
+   * reapplied.
    */
   void addOperation(ChangeHeader operation) {
     if (operation.getSessionId() != 0) {
@@ -71,8 +75,9 @@ final class ReplayConflicts {
   }
 
   /**
-   * Registers a write that a replay of rolled-back records made. For conflict detection, the write
-   * counts as happening at the original log position of the record that it restored.
+   * Registers a write that an earlier replay made to restore a rolled-back record. Conflict
+   * detection orders such a write at the log position of the original write, so that it is not
+   * mistaken for newer data.
    */
   void addReplayWrite(ChangeHeader write) {
     replayWrites.put(id(write), write);
@@ -96,8 +101,8 @@ final class ReplayConflicts {
   }
 
   /**
-   * Returns whether a later change supersedes the record. To be safe, a record that was never added
-   * counts as superseded.
+   * Returns whether the rolled-back key or document was changed again later. To be safe, also
+   * returns true for a record that was never registered.
    */
   boolean isSuperseded(RolledBackRecord record) {
     var candidate = candidatesOf(record.getCollection()).get(record.getKey());
@@ -109,8 +114,9 @@ final class ReplayConflicts {
   }
 
   /**
-   * Returns whether the record might stem from an operation that was later retried or resolved.
-   * This applies only to records that do not say which operation wrote them.
+   * Returns whether the write behind this rolled-back record might since have received a final
+   * outcome, through a retry or an outcome query by its client. This is uncertain only for records
+   * from older files, which do not identify their write.
    */
   boolean mayBeSettled(RolledBackRecord record) {
     return !record.hasOrigin() && !settled.isEmpty();

@@ -133,14 +133,16 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
         }
         anyResponded = true;
       } catch (QuorateException e) {
-        // Skip the unreachable node. Its rollbacks are listed again once it is back.
+        // Skip the unreachable node. The rolled-back writes that it has saved can be listed once
+        // it is back.
         last = e;
       }
     }
     if (!anyResponded && last != null) {
       throw last;
     }
-    // If two rollbacks wrote the same key, the newer one must be replayed first.
+    // Sort the saved sets of rolled-back writes newest first. If two sets contain the same key,
+    // the newer value must be replayed first.
     return found.values().stream()
         .sorted(Comparator.comparing(RollbackFiles::rollback, BY_END.reversed()))
         .toList();

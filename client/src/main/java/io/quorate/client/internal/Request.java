@@ -6,7 +6,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The request that a {@link Call} makes of the cluster. */
+/** The request that a {@link Call} sends to the cluster. */
 sealed interface Request {
 
   /**
@@ -36,8 +36,8 @@ sealed interface Request {
   record Page(ReadRequest request, String node) implements Request {}
 
   /**
-   * A request for a connection on which to make a unary call. Avoids the node at the address {@code
-   * except} if possible.
+   * Asks the dispatcher to pick a connection for a unary gRPC call; nothing is sent to the server.
+   * The node at the address {@code except} is avoided if possible.
    */
   record Connection(ReadPreference preference, String except) implements Request {}
 }

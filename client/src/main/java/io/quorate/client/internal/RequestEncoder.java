@@ -8,14 +8,14 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.concurrent.TimeUnit;
 
-/** Encodes attempts as protobuf requests. */
+/** Builds the protobuf request for each attempt of a client call. */
 final class RequestEncoder {
   private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final ByteString PING_KEY = ByteString.copyFromUtf8("ping");
 
   /**
-   * The maximum size of a request. A frame above the 4 MiB limit of gRPC servers would close the
-   * stream for all calls.
+   * The maximum size of a request. It is below gRPC's 4 MiB message limit, because an oversized
+   * message would make the server close the stream that all calls share.
    */
   static final int MAX_REQUEST_BYTES = 3 << 20;
 

@@ -16,8 +16,8 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns whether a retry could succeed after this error. A retried write keeps its sequence
-   * number, so errors with an unknown outcome are also safe to retry.
+   * Returns whether a retry could succeed after this error. Even a write with an unknown outcome
+   * is safe to retry, because the server deduplicates retries by their sequence number.
    */
   static boolean shouldRetry(Call call, ErrorCode code) {
     return switch (code) {
@@ -57,8 +57,9 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns the backoff for a call that had no suitable node to go to. Nothing was sent, so the
-   * retry budget is not charged. The wait ends early if a node connects.
+   * Returns the backoff for a call that could not be sent because no suitable node was connected.
+   * Such a retry does not count against the retry budget, and the backoff ends early if a node
+   * connects.
    */
   long delayWithoutNode(Call call) {
     return backoff.delay(call.retries++);

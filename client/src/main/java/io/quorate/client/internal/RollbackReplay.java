@@ -32,7 +32,10 @@ import java.util.function.Consumer;
  * and reapplies the writes (design 042). An instance serves one call, on one thread.
  */
 final class RollbackReplay {
-  /** The number of replayed writes to report per request to the node that stores the rollback. */
+  /**
+   * The maximum number of reapplied writes per progress report. The client sends these reports to
+   * the node that stores the rolled-back writes.
+   */
   private static final int WRITES_PER_REPORT = 10_000;
 
   /** A key, or the ID of a document in a collection. */
@@ -54,15 +57,18 @@ final class RollbackReplay {
   private final ReplayConflicts conflicts;
 
   /**
-   * The records that another node has also saved, in a longer copy of the same rolled-back writes.
-   * The map value is true if every such copy marks the record as uncommitted.
+   * The rolled-back records that also appear in another node's longer copy of the same lost log
+   * suffix. The map value is true if every such copy marks the record as uncommitted.
    */
   private final Map<Name, Boolean> inLongerCopy = new HashMap<>();
 
   private final ListChanges.Builder cursor = ListChanges.newBuilder();
   private long cursorEpoch;
 
-  /** Whether some of the changes made after the rollback could not be read. */
+  /**
+   * Whether part of the change history since the rollback is unavailable, so that conflicting
+   * writes may go undetected.
+   */
   private boolean hasGap;
 
   /**
@@ -72,10 +78,11 @@ final class RollbackReplay {
   private long commonIndex;
 
   /**
-   * Loads the rollback, along with the other rollbacks that may supersede its records.
+   * Loads a saved set of rolled-back writes. Also loads the other saved sets, because they may
+   * contain newer writes to the same keys or documents.
    *
    * @param kv a client view that reads with linearizable consistency
-   * @param all the rollbacks of all reachable nodes, newest first
+   * @param all the sets of rolled-back writes on all reachable nodes, newest first
    */
   RollbackReplay(KvImpl kv, Rollback rollback, List<RollbackFiles> all) {
     this.kv = kv;
@@ -96,8 +103,8 @@ final class RollbackReplay {
     for (var other : all) {
       var isNewer = all.indexOf(other) < all.indexOf(files);
       if (!other.rollback().getName().equals(own.getName())) {
-        // Also read the changes in other rollbacks, because a conflicting later write or resolve
-        // call may itself have been rolled back.
+        // Also check the other saved sets of rolled-back writes for conflicts, because a later
+        // conflicting change may itself have been rolled back.
         tolerateFailure(() -> other.changes(conflicts::observe));
         hasGap |= isNewer && lacksChanges(other.rollback());
       } else if (isNewer) {
@@ -140,8 +147,8 @@ final class RollbackReplay {
   }
 
   /**
-   * Replays the rollback and returns the skipped records whose value differs from the cluster's
-   * current value.
+   * Reapplies the rolled-back writes. Returns the records that were skipped even though they
+   * differ from the cluster's current data.
    */
   List<RolledBackRecord> replay(boolean allowUnverified) {
     var skipped = new ArrayList<RolledBackRecord>();
@@ -166,8 +173,8 @@ final class RollbackReplay {
   }
 
   /**
-   * Replays one record, unless the current value has changed since it was read. Returns the record
-   * if it was not written.
+   * Writes one rolled-back key or document back to the cluster, unless the cluster's value has
+   * changed since the two were compared. Returns the record if it was not written.
    */
   private Optional<RolledBackRecord> write(Compared compared, Consumer<ChangeHeader> written) {
     var lost = compared.lost;
@@ -293,7 +300,8 @@ final class RollbackReplay {
                   scope -> kv.kv().read(kv.callOptions(), request, scope));
       var epoch = ProtoDecoder.header(reply.getHeader()).epoch();
       if (cursor.getFrom() != 0 && epoch != cursorEpoch) {
-        // Restart reading the change log, because the new epoch may reuse its sequence numbers.
+        // The cluster has entered a new epoch (after a promotion or a restore), which may reuse
+        // the sequence numbers of the change log. Read the change log again from the beginning.
         cursor.setFrom(0);
         continue;
       }

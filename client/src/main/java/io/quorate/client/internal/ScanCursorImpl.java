@@ -36,7 +36,10 @@ final class ScanCursorImpl implements ScanCursor {
   private final ArrayDeque<KeyValue> pairs = new ArrayDeque<>();
   private ClientContext.@Nullable Pending<ScanPage> prefetch;
 
-  /** The token of the page to request if no prefetch is in flight. Null means the first page. */
+  /**
+   * The continuation token of the next page to request, or null for the first page. Used only when
+   * that page is not already being prefetched.
+   */
   private @Nullable PageToken next;
 
   private @Nullable QuorateException failure;

@@ -6,15 +6,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /*
- * This is the client's side of exactly-once writes. The server retains the result of every
- * sequence number above the acknowledged watermark, which is the highest sequence number up to
- * which all calls have a definite outcome.
+ * This class implements the client side of exactly-once writes. Each write has a sequence number,
+ * and the server stores its result to deduplicate retries. The client reports a watermark: the
+ * highest sequence number up to which all writes have a definite outcome. The server discards the
+ * results at or below the watermark.
  *
- * A call with an UNKNOWN outcome holds the watermark back so that the call can still be resolved.
- * To bound the results retained on the server, the oldest such call is abandoned when there are
- * more than 1,024 of them, or when they hold back more than 4,096 results. An abandoned call can
- * no longer be resolved. Once it is at or below the watermark, it can no longer be applied late
- * either.
+ * A write with an UNKNOWN outcome holds the watermark back, so that the application can still ask
+ * the server whether the write was applied. To limit the stored results, the client gives up on
+ * the oldest such write when there are more than 1,024 of them, or when they hold back more than
+ * 4,096 results. The outcome of that write can then no longer be queried. Once the watermark has
+ * passed the write, the server also rejects any delayed copy of it.
  */
 /**
  * Assigns the sequence numbers of one session and tracks their outcomes. Confined to the event
@@ -31,8 +32,8 @@ final class Session {
   private long watermark;
 
   /**
-   * The sequence numbers of calls that have a definite outcome, but cannot be acknowledged to the
-   * server yet because an earlier call does not.
+   * The sequence numbers of writes that completed out of order. The client cannot tell the server
+   * to discard their results until all earlier writes also have a definite outcome.
    */
   private final TreeSet<Long> completed = new TreeSet<>();
 
@@ -63,16 +64,16 @@ final class Session {
   }
 
   /**
-   * Returns the acknowledgment watermark. Every call with a sequence number at or below it has
-   * completed or been abandoned, so the server may discard its result.
+   * Returns the sequence number up to which the client no longer needs the results of its writes.
+   * The server, which stores results to deduplicate retries, may discard those up to this number.
    */
   long acknowledged() {
     return watermark;
   }
 
   /**
-   * Returns whether no call is in flight or has an UNKNOWN outcome, so that the session's results
-   * are no longer needed.
+   * Returns whether every write in this session has a definite outcome, so that the client no
+   * longer needs the results stored on the server.
    */
   boolean isSettled() {
     return watermark == next - 1;
@@ -98,9 +99,9 @@ final class Session {
   }
 
   /**
-   * Gives up on the calls with an UNKNOWN outcome that keep the server from discarding later
-   * results. These calls can then no longer be resolved. Called when the server has reached its
-   * limit of retained results for this session.
+   * Stops tracking the writes with an UNKNOWN outcome that prevent the server from discarding the
+   * stored results of later writes. The application can then no longer query the outcome of those
+   * writes. Called when the server has reached its limit of stored results for this session.
    */
   void abandonBlockingUnknowns() {
     while (unknown.remove(watermark + 1)) {

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the client's session. Opens one for the first write, and replaces it when it has expired
- * or has been idle for half of its TTL. Confined to the event loop.
+ * Manages the server-side session that deduplicates the client's retried writes. Opens a session
+ * for the first write, and replaces the session when it has expired or has been idle for half of
+ * its TTL. Confined to the event loop.
  */
 final class SessionManager {
   private final ClientSettings settings;
@@ -101,8 +102,8 @@ final class SessionManager {
   }
 
   /**
-   * Adds the errors from the attempts to open a session to the attempt history of a call that timed
-   * out while waiting for that session.
+   * Adds diagnostics to a call that timed out while waiting for a session, by copying the errors
+   * from the failed attempts to open that session.
    */
   void copyOpenErrors(Call call) {
     var scope = opening;
@@ -118,8 +119,8 @@ final class SessionManager {
   }
 
   /**
-   * Adapts an error from opening a session for a waiting call. The call was never sent, so it must
-   * not inherit an UNKNOWN outcome.
+   * Converts a failure to open a session into the error for a write that was waiting for the
+   * session. The write itself was never sent, so its error must not report an UNKNOWN outcome.
    */
   private static Error asUnsentError(Error error) {
     return ErrorMapper.outcome(error) != io.quorate.proto.v1.Outcome.UNKNOWN
@@ -132,8 +133,8 @@ final class SessionManager {
   }
 
   /**
-   * Records that a call has completed. If its outcome is unknown, its sequence number is retained
-   * for {@code resolve}.
+   * Records that a call has completed. If it is unknown whether the write was applied, the session
+   * keeps the write's sequence number so that the application can query the outcome later.
    */
   void onCallDone(Call call, boolean unknown) {
     var session = call.session;
@@ -160,7 +161,10 @@ final class SessionManager {
     current = null;
   }
 
-  /** Releases the sequence number of an operation whose outcome has been resolved. */
+  /**
+   * Stops tracking a write with a previously unknown outcome, after the application has obtained
+   * the final outcome from the server.
+   */
   void onResolved(OperationId operation) {
     var session = current;
     if (session != null && session.id() == operation.sessionId()) {
@@ -169,8 +173,8 @@ final class SessionManager {
   }
 
   /**
-   * Closes the session on the server. Returns null without closing it if there is no session, or if
-   * operations are still in flight or unresolved.
+   * Closes the session on the server. Does nothing and returns null if there is no session, or if
+   * any write is still in flight or has an unknown outcome.
    */
   @Nullable CompletableFuture<Response> close(long timeoutNanos) {
     var session = current;

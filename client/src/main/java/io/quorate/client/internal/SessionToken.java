@@ -15,20 +15,25 @@ final class SessionToken {
   private final AtomicReference<@Nullable ConsistencyToken> highest = new AtomicReference<>();
 
   /**
-   * The position of the last acknowledged key or document write in each epoch, kept for as long as
-   * a failover could lose the write.
+   * The log position of this client's last acknowledged key or document write, by epoch (the
+   * tenure of a primary). An entry is kept until the client has checked whether the write survived
+   * a failover.
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> written =
       new ConcurrentSkipListMap<>();
 
   /**
-   * For each term, the log position of the last put that was acknowledged before commit. These puts
-   * are tracked separately because, unlike other writes, they can be lost in a leader change.
+   * The log position of the last put that the leader acknowledged before committing it, by Raft
+   * term. These puts are tracked separately because, unlike other writes, they can be lost in an
+   * ordinary leader change.
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> tentative =
       new ConcurrentSkipListMap<>();
 
-  /** The last term whose uncommitted puts were reported to the application as lost. */
+  /**
+   * The most recent Raft term in which an acknowledged but uncommitted put was lost and the
+   * application was notified, or -1 if there is none.
+   */
   private volatile long truncatedTerm = -1;
 
   @Nullable ConsistencyToken get() {
@@ -40,8 +45,8 @@ final class SessionToken {
   }
 
   /**
-   * Returns the log position of the oldest tracked tentative put (one acknowledged before commit),
-   * or null if there is none.
+   * Returns the log position of the oldest tracked put that the leader acknowledged before
+   * committing it, or null if there is none.
    */
   @Nullable ConsistencyToken firstTentative() {
     var first = tentative.firstEntry();
@@ -53,15 +58,16 @@ final class SessionToken {
   }
 
   /**
-   * Returns the position of a write that was acknowledged before the given epoch and may not have
-   * survived into it, or null if there is none.
+   * Returns the log position of a write that was acknowledged in an epoch before the given one,
+   * and so may have been lost in the failover. Returns null if there is no such write left to
+   * verify.
    */
   @Nullable ConsistencyToken unverifiedWrite(long epoch) {
     var first = written.firstEntry();
     return first == null || first.getKey() >= epoch ? null : first.getValue();
   }
 
-  /** Records that the write has been verified to still exist. */
+  /** Records that the client has confirmed that the write survived a failover. */
   void markVerified(ConsistencyToken write) {
     if (tentative.remove(write.term(), write)) {
       observe(write);
@@ -72,8 +78,9 @@ final class SessionToken {
   }
 
   /**
-   * Records the log position in a reply. Rejections count too, because they also reveal the state
-   * that the request saw.
+   * Records the log position in a server reply, so that later session reads see at least that
+   * state. Replies to rejected writes count too, because a failed precondition also reveals data
+   * to the client.
    */
   void observe(Reply reply) {
     if (reply.hasRead()) {
@@ -125,8 +132,8 @@ final class SessionToken {
       truncatedTerm = lost.term();
     }
     tentative.values().removeIf(write -> write.epoch() < epoch);
-    // If only an uncommitted put was lost, earlier committed writes survive, so reads must still
-    // reflect them.
+    // If the lost write was an uncommitted put, the earlier committed writes still exist. Keep
+    // their log position so that session reads continue to see them.
     var truncated = lost.term() == truncatedTerm;
     highest.updateAndGet(
         current ->

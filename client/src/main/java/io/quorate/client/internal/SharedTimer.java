@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedTimer {
   /**
-   * The minimum interval between two runs of the timer's task. It is also the longest that the
-   * timer delays the handling of a deadline, however many calls are due.
+   * The minimum interval between two runs of the timer's task, which limits the cost of scanning
+   * all calls. A timeout is therefore detected at most this much too late.
    */
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -21,7 +21,7 @@ final class SharedTimer {
   private @Nullable Future<?> timer;
   private boolean running;
 
-  /** Whether a run has been requested for the time {@link #dueAtNanos}. */
+  /** Whether the timer's task is scheduled to run at {@link #dueAtNanos}. */
   private boolean armed;
 
   private long dueAtNanos;
@@ -54,7 +54,8 @@ final class SharedTimer {
   }
 
   private void reschedule() {
-    // Clear the flag first, so that the timer does not appear armed if scheduling throws.
+    // Clear the flag first, so that the task is not considered scheduled if the scheduling call
+    // throws.
     armed = false;
     if (timer != null) {
       timer.cancel(false);

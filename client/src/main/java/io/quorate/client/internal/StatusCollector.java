@@ -23,8 +23,8 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * How long to wait for each node's status response. It must allow for the node's own wait of up
-   * to one second for unresponsive members.
+   * How long to wait for each node's status response. The timeout must exceed one second, because
+   * the node itself waits up to that long for unresponsive members before it responds.
    */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(2500);
 
@@ -88,8 +88,9 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   /**
-   * Merges the status reports of several nodes. Returns the most authoritative report from the same
-   * cluster as the first one, with a warning added for each disagreement among the reports.
+   * Merges the status reports of several nodes. Selects the most authoritative report, normally
+   * the leader's, among those from the same cluster as the first report. Adds a warning for each
+   * disagreement between the reports.
    */
   static ClusterStatus merge(List<ClusterStatus> views) {
     var group = views.get(0).getGroupId();
@@ -176,8 +177,8 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   /**
-   * Returns whether two entries describe the same node. Compares IDs as well as names, because a
-   * replacement node has the name of the member that it replaces.
+   * Returns whether two status entries describe the same node. Compares IDs as well as names,
+   * because a replacement node reuses the name of the member that it replaces.
    */
   private static boolean isSame(NodeStatus one, NodeStatus other) {
     return one.getId().equals(other.getId()) && one.getNodeId().equals(other.getNodeId());

@@ -28,7 +28,8 @@ public final class StatusDecoder {
   private StatusDecoder() {}
 
   static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus reply) {
-    // During a rolling upgrade, the reply can come from a server that sends no derived fields.
+    // During a rolling upgrade, the reply can come from an older server that omits the status
+    // summary. In that case, compute the summary on the client.
     var status = reply.hasSummary() ? reply : DerivedStatus.addTo(reply.toBuilder()).build();
     var nodes = status.getNodesList().stream().map(StatusDecoder::node).toList();
     return new ClusterStatus(
@@ -147,10 +148,11 @@ public final class StatusDecoder {
   }
 
   /**
-   * Returns the lag in a node's status. The embedded node uses this method for its local status.
+   * Extracts the replication lag from a node's status message. This method is public so that an
+   * embedded node can decode its own status.
    *
    * @param node the status message
-   * @return the lag
+   * @return the replication lag
    */
   public static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
     return new ReplicationLag(

@@ -46,7 +46,8 @@ final class UnaryCalls {
 
   /**
    * The minimum time that must remain before the deadline for a non-idempotent request to be
-   * retried. It allows for a node waiting 2 s for a leader before it reports that there is none.
+   * retried. A node may wait 2 s for a leader before it rejects the request, and timing out during
+   * that wait would leave the outcome unknown.
    */
   private static final long MIN_RETRY_TIME_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -104,8 +105,8 @@ final class UnaryCalls {
                 + ": "
                 + ErrorMapper.text(last, failed.getStatus(), failed.getTrailers()));
         var retry = idempotent ? isRetryable(error) : hadNoEffect(error);
-        // Do not start an attempt that the deadline could cut short, because that would turn a
-        // known outcome into an unknown one.
+        // Do not retry if the deadline is too close. The client knows that the request has had no
+        // effect so far, but the outcome would be unknown if the retry timed out.
         var delay = BACKOFF.delay(count) + (idempotent ? 0 : MIN_RETRY_TIME_NANOS);
         remaining = scope.deadline() - System.nanoTime();
         if (!retry || remaining <= delay || Thread.currentThread().isInterrupted()) {

@@ -66,8 +66,8 @@ class ClientEventLoopTest {
   }
 
   /**
-   * Regression test: when close did not wait for the channels, about one client in thirty made gRPC
-   * log a rejected task.
+   * Regression test. Closing a client used to stop its threads before the gRPC channels had
+   * terminated, which made gRPC log a rejected task in about one of thirty runs.
    */
   @Test
   void closingWhileConnectingLogsNoWarnings() {

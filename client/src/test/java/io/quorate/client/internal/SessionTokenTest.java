@@ -34,8 +34,8 @@ class SessionTokenTest {
   }
 
   /**
-   * Verifies that a write without a log position is exempt from the lost-write check, which would
-   * otherwise retry indefinitely.
+   * Verifies that the client does not try to check whether a write survived a failover if the
+   * write's response had no log position. Such a check would be retried indefinitely.
    */
   @Test
   void writeWithoutAPositionNeedsNoVerification() {

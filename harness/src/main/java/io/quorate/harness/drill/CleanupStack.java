@@ -27,8 +27,8 @@ final class CleanupStack {
   }
 
   /**
-   * A registered cleanup action. The description follows "could not" in the error message if the
-   * action fails.
+   * A registered cleanup action. The description is a verb phrase such as "stop the workload". If
+   * the action fails, the error message is "could not" followed by the description.
    */
   record Entry(String description, Step step) {}
 
@@ -43,7 +43,10 @@ final class CleanupStack {
     return entry;
   }
 
-  /** Runs an action that will need cleanup, unless the final cleanup has already started. */
+  /**
+   * Runs a step that changes the cluster, such as injecting a fault. The step is not run if the
+   * drill's final cleanup has already started, because nothing would revert the change.
+   */
   synchronized void runIfOpen(Step step) throws Exception {
     if (closed) throw new DrillInterruptedException();
     step.run();

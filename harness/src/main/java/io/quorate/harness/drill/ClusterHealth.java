@@ -83,9 +83,9 @@ final class ClusterHealth {
   }
 
   /**
-   * Waits until a node can be stopped safely, because the cluster may take a moment to notice that
-   * a node has restarted. Returns empty on success, or the reason why stopping is unsafe after the
-   * timeout.
+   * Waits until the cluster reports that the node can be stopped safely. Waiting is necessary
+   * because the cluster may take a moment to notice that another node has restarted. Returns empty
+   * on success. If the timeout expires, returns the reason why stopping the node is unsafe.
    */
   Optional<String> awaitSafe(String node, Duration timeout) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
@@ -98,8 +98,8 @@ final class ClusterHealth {
   }
 
   /**
-   * Waits until the cluster is healthy and includes the given voters. After the timeout, returns
-   * the last problem found.
+   * Waits until the cluster is healthy and includes the given voters. If the timeout expires, the
+   * result contains the last health problem that was found.
    */
   Result await(List<String> voters, Duration timeout) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();

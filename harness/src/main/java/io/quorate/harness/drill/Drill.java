@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The available drills, each of which defines a sequence of faults to inject. */
+/**
+ * The available drills. A drill is a fault-injection test that injects a sequence of faults into a
+ * running cluster and measures the effect on clients.
+ */
 public enum Drill {
   LEADER_KILL(
       true,

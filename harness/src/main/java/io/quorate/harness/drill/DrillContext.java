@@ -15,7 +15,8 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * The cluster state and clients from which a drill plans its faults.
+ * The cluster status and clients that a drill (a fault-injection test) uses to choose its faults
+ * and their target nodes.
  *
  * @param host the local cluster, or empty if the nodes run on other machines
  * @param outputFiles the files that the drill writes
@@ -49,8 +50,8 @@ public record DrillContext(
   }
 
   /**
-   * Returns the reason why a replica cannot be promoted manually, or empty if the cluster has a
-   * single primary that is not chosen by election.
+   * Returns the reason why this cluster does not support promoting a replica manually, or empty if
+   * it does. Manual promotion requires primary-replica mode without automatic failover.
    */
   Optional<String> promotionUnsupportedReason() {
     return hasPrimary(status)
@@ -67,8 +68,8 @@ public record DrillContext(
   }
 
   /**
-   * Returns the sorted names of the voters or, if the cluster has a single primary, of the primary
-   * and its replicas.
+   * Returns the sorted names of the voters. In primary-replica mode without automatic failover,
+   * returns the sorted names of the primary and its replicas instead.
    */
   static List<String> members(ClusterStatus status) {
     return hasPrimary(status)

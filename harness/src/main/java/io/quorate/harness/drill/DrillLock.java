@@ -9,16 +9,17 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Ensures that only one drill runs against a cluster at a time, because two faults that are each
- * tolerable can together cause an outage. The lock is a leased key in the cluster itself, so it
- * also excludes drills on other machines and expires if the drill is killed.
+ * Ensures that only one drill (fault-injection test) runs against a cluster at a time. Two
+ * simultaneous faults can cause an outage even if the cluster tolerates each one alone. The lock
+ * is a key with a lease, stored in the cluster itself. It therefore also excludes drills on other
+ * machines, and it expires if the drill process is killed.
  */
 public final class DrillLock implements AutoCloseable {
   public static final String KEY = "quorate-drill-lock";
 
   /**
-   * The lease TTL. It must exceed the longest outage that a drill causes, because the lease cannot
-   * be renewed during an outage.
+   * The time to live of the lock's lease. It must exceed the longest outage that an injected fault
+   * causes, because the lease cannot be renewed during an outage.
    */
   private static final Duration TTL = Duration.ofMinutes(2);
 

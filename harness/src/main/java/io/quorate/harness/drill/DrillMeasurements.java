@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The measurements of a drill. They depend only on the recorded history and the injected faults, so
- * they can be reproduced from the history file.
+ * The measurements of a drill (a fault-injection test). They are computed only from the recorded
+ * history of client operations and the list of injected faults, so they can be reproduced from the
+ * history file.
  *
- * @param violations the violations and inconclusive results reported by the checkers; empty if the
- *     history is linearizable
+ * @param violations the violations and inconclusive results reported by the consistency checkers;
+ * empty if the history is linearizable
  */
 record DrillMeasurements(
     List<ProbeWrite> probes,

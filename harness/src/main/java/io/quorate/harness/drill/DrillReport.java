@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The results of a drill and its pass or fail verdict.
+ * The results of a drill (a fault-injection test), including whether it passed.
  *
  * @param elections the elections that the cluster recorded during the drill, newest first
- * @param replays the replays of writes that were rolled back, which asynchronous replication
- *     permits
- * @param errors the errors that occurred while running the drill, apart from the measurements
+ * @param replays the results of reapplying writes that a failover rolled back, which can happen
+ * with asynchronous replication
+ * @param errors the problems that occurred while running the drill itself, such as a failed
+ * cleanup
  */
 public record DrillReport(
     Drill drill,
@@ -50,8 +51,8 @@ public record DrillReport(
   }
 
   /**
-   * Returns the failure detection time, or empty if there was no election or the new leader could
-   * not measure it.
+   * Returns how many milliseconds the cluster took to detect the leader's failure. Returns empty
+   * if there was no election or the new leader could not measure the time.
    */
   Optional<Long> detectedMs() {
     return election().flatMap(election -> election.timing().detected()).map(Duration::toMillis);
@@ -65,7 +66,10 @@ public record DrillReport(
     return measurements.firstWrites().worstMs(faults);
   }
 
-  /** Returns the number of rolled-back writes that former primaries saved to rollback files. */
+  /**
+   * Returns the number of writes that were rolled back in a failover and that the former primaries
+   * saved to files for later recovery.
+   */
   private long savedRollbackWrites() {
     return replays.stream().mapToLong(replay -> replay.rollback().operations()).sum();
   }

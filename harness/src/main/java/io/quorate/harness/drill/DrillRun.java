@@ -30,25 +30,31 @@ import java.util.function.Function;
  * cleans up, and builds the report.
  */
 public final class DrillRun {
-  /** The number of probe writes that must be acknowledged before the first fault is injected. */
+  /**
+   * The number of writes that the availability probe (a client thread that writes sequentially)
+   * must complete before the first fault is injected.
+   */
   private static final int WARM_UP_WRITES = 20;
 
-  /** The number of probe writes that must be acknowledged after each fault. */
+  /**
+   * The number of writes that the availability probe (a client thread that writes sequentially)
+   * must complete after each fault for the cluster to count as available again.
+   */
   private static final int RECOVERY_WRITES = 20;
 
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * How long the workload continues after writes have resumed under a fault, and again after the
-   * last fault is reverted.
+   * How long the drill keeps a fault active after writes have resumed. The workload also keeps
+   * running for this long after the last fault is reverted.
    */
   private static final Duration LINGER = Duration.ofSeconds(1);
 
-  /** How long the initial checks wait for the cluster to become healthy. */
+  /** How long the drill waits at startup for the cluster to become healthy. */
   private static final Duration INITIAL_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * How long the checks during the drill wait for the cluster to become ready for the next fault.
+   * How long the drill waits between faults for the cluster to become ready for the next fault.
    */
   private static final Duration NEXT_FAULT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -147,9 +153,9 @@ public final class DrillRun {
   }
 
   /**
-   * Waits until the cluster is healthy and returns its status. Waiting avoids rejecting a drill
-   * merely because a node has just restarted, leadership is changing, or the queried node has an
-   * outdated view.
+   * Waits until the cluster is healthy and returns its status. Without the wait, a drill could be
+   * rejected for a transient reason, such as a recent node restart, a leader change, or a stale
+   * status from the queried node.
    */
   private ClusterStatus awaitHealthy(List<String> voters, Duration timeout)
       throws InterruptedException {
@@ -204,15 +210,15 @@ public final class DrillRun {
   }
 
   /**
-   * Replays the writes that were rolled back because only an asynchronous primary had stored them.
-   * Must run before the drill's keys are deleted.
+   * Reapplies the writes that a failover rolled back because the old primary had not yet
+   * replicated them. This method must run before the drill deletes its keys.
    */
   private void replay() {
     try {
       var _ = cluster.kv().get(prefix);
     } catch (WriteLostException e) {
-      // The failover rolled back the write that acquired the drill's lock. The client throws this
-      // exception only once, so consuming it here lets the calls below succeed.
+      // The failover rolled back the write that acquired the drill's lock. The client reports a
+      // lost write only once, so catching the exception here lets the calls below succeed.
     }
     var replication = cluster.replication();
     for (var rollback : replication.rollbacks()) {
@@ -327,8 +333,9 @@ public final class DrillRun {
   }
 
   /**
-   * Verifies that every lost write is in a rollback file. Compares the individual writes, because
-   * matching totals would not prove that the lost writes are the ones that were saved.
+   * Verifies that every acknowledged write lost in a failover appears in a rollback file, where
+   * the old primary saves the writes that it discards. The writes are compared individually,
+   * because equal counts would not prove that the right writes were saved.
    */
   private void checkRollbackFiles(History history) throws IOException {
     var saved = new HashSet<WriteAudit.Put>();
@@ -340,8 +347,9 @@ public final class DrillRun {
   }
 
   /**
-   * Returns the elections after the given term. Waits briefly if one is expected, because the
-   * cluster records an election shortly after it completes.
+   * Returns the elections held after the given leader term. If the drill should have caused an
+   * election, waits briefly for it to appear, because the cluster records elections with a short
+   * delay.
    */
   private List<Election> electionsSince(long term) throws InterruptedException {
     var expected = injectedFaults.stream().anyMatch(InjectedFault::newLeader);

@@ -35,7 +35,10 @@ final class DrillWorkload {
   private static final long PROBE_PAUSE_MS = 1;
   private static final long POLL_INTERVAL_MS = 5;
 
-  /** An acknowledged probe write, with the name of the leader that committed it. */
+  /**
+   * An acknowledged write of the availability probe (the thread that writes one key sequentially).
+   * {@code node} is the leader that committed the write.
+   */
   private record Acknowledged(long invokedAt, long returnedAt, String node) {}
 
   private final QuorateClient client;
@@ -159,15 +162,16 @@ final class DrillWorkload {
   }
 
   /**
-   * Runs a request and ignores its failure, which is expected during a drill and is recorded in the
-   * history. Remembers writes with an unknown outcome so that they can be resolved later.
+   * Runs a request and ignores any failure. Failures are expected while a fault is active, and the
+   * client records them in the operation history. If a write's outcome is unknown, its operation
+   * ID is saved so that the outcome can be queried later.
    */
   private void ignoringFailure(Runnable call) {
     try {
       call.run();
     } catch (PreconditionFailedException e) {
-      // The compare-and-set failed because an earlier write with an unknown outcome was applied
-      // late.
+      // The compare-and-set failed because an earlier write, which had timed out or lost its
+      // connection, was applied after all.
     } catch (QuorateException e) {
       if (e.outcome() == Outcome.UNKNOWN) e.operationId().ifPresent(unknown::add);
     }
@@ -182,8 +186,8 @@ final class DrillWorkload {
   }
 
   /**
-   * Waits until {@code count} probe writes have been acknowledged after the fault. Returns false if
-   * the timeout expires first.
+   * Waits until the availability probe (the thread that writes one key sequentially) has completed
+   * {@code count} writes since the given fault. Returns false if the timeout expires first.
    */
   boolean awaitAcknowledged(int count, InjectedFault since, Duration timeout)
       throws InterruptedException {
@@ -211,8 +215,9 @@ final class DrillWorkload {
   }
 
   /**
-   * Resolves all writes with an unknown outcome, so that none can be applied after the keys are
-   * deleted. Returns the number of writes that could not be resolved.
+   * Asks the cluster for the final outcome of every write whose outcome is unknown. This cancels
+   * any such write that has not been applied, so that it cannot recreate a key after the drill has
+   * deleted its keys. Returns the number of writes whose outcome could not be determined.
    */
   int resolveUnknownWrites() {
     var failed = 0;
@@ -220,9 +225,10 @@ final class DrillWorkload {
       try {
         var _ = client.resolve(id);
       } catch (WriteLostException e) {
-        unknown.add(id); // this one-time error is about another write, so retry
+        unknown.add(id); // the error reports a different, lost write; retry
       } catch (SessionExpiredException e) {
-        // The session was rolled back in a failover, so its writes can no longer be applied.
+        // A failover rolled back the creation of the client session, so the session's writes can
+        // no longer be applied.
       } catch (QuorateException e) {
         failed++;
       }

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One recorded write of the probe, the client thread that writes a single key sequentially to
- * measure availability.
+ * One recorded write of the availability probe. The probe is a client thread that repeatedly
+ * writes a single key to measure when the cluster accepts writes.
  *
- * @param endNanos the time of the response or, if there was none, the start of the next write
+ * @param endNanos the time of the response, or the start time of the next write if no response
+ * arrived
  */
 record ProbeWrite(long invokedNanos, long endNanos, boolean acknowledged) {
 

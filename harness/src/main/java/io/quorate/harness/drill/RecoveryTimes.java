@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The time of the first acknowledged write after each fault. If the fault forces a leader change,
- * this is the first write acknowledged by a node other than the old leader; otherwise it is the
- * first write invoked after the fault.
+ * The times at which writes resumed after each injected fault. If a fault forces a leader change,
+ * writes have resumed when a node other than the old leader acknowledges one. Otherwise, they have
+ * resumed when a write that started after the fault is acknowledged.
  *
- * @param all the acknowledgment time for each fault, in nanoseconds on the history's clock; an
- *     element is empty if no write followed the fault
+ * @param all one acknowledgment time per fault, in nanoseconds on the clock that timestamps the
+ * recorded operations; an element is empty if no write was acknowledged after the fault
  */
 record RecoveryTimes(List<Optional<Long>> all) {
   RecoveryTimes {
@@ -43,8 +43,8 @@ record RecoveryTimes(List<Optional<Long>> all) {
   }
 
   /**
-   * Returns the longest delay from a fault to its first write, or empty if any fault was not
-   * followed by an acknowledged write.
+   * Returns the longest time, in milliseconds, from the injection of a fault to the next
+   * acknowledged write. Returns empty if writes never resumed after one of the faults.
    */
   Optional<Long> worstMs(List<InjectedFault> faults) {
     var worst = 0L;

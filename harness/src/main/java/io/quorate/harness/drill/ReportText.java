@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Renders a drill report as a text table that shows each measurement and its source. */
+/**
+ * Renders a drill report as a text table. Each row shows a measurement and explains how it was
+ * measured.
+ */
 public final class ReportText {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT);
@@ -93,7 +96,7 @@ public final class ReportText {
               "rolled back",
               "%,d writes to %,d keys"
                   .formatted(replay.rollback().operations(), replay.rollback().keys()),
-              "stored only on %s; replayed, with %,d keys skipped"
+              "only %s had these writes; the drill reapplied them after the failover but skipped %,d keys"
                   .formatted(replay.rollback().node(), replay.skipped())));
     }
     rows.add(new Row("linearizable", report.measurements().linearizable() ? "yes" : "NO", ""));

@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of replaying writes that were rolled back in a failover.
+ * The result of reapplying the writes that a failover rolled back.
  *
- * @param skipped the number of records that the replay skipped
+ * @param skipped the number of keys and documents that were not restored, for example because they
+ * have been overwritten since
  */
 record RollbackReplayResult(Rollback rollback, int skipped) {
   /**
-   * Returns the writes in the node's rollback file, or an empty list if the file is on another
-   * machine.
+   * Returns the rolled-back writes that the former primary saved to its rollback file. Returns an
+   * empty list if that file is on another machine.
    */
   List<WriteAudit.Put> puts() throws IOException {
     var file = Path.of(rollback.file());

@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Renders the timeline of a drill as an SVG chart. Each probe write is a bar whose height is its
- * latency on a logarithmic scale. Long gaps are shaded, and events are marked with labels.
+ * Renders the timeline of a drill (a fault-injection test) as an SVG chart. Each write of a
+ * sequentially writing client is drawn as a bar, whose height shows the latency on a logarithmic
+ * scale. Long periods without an acknowledged write are shaded, and events such as faults and
+ * elections are labeled.
  */
 final class TimelineChart {
   private static final int WIDTH = 960;
@@ -115,7 +117,7 @@ final class TimelineChart {
 
   /**
    * Marks an election on the chart. The election's timestamp is the time at which the new leader
-   * became ready, by that node's clock.
+   * became ready, according to the new leader's wall clock.
    */
   private void elections(List<String> parts, Election election) {
     var ready = report.startTime().nanos(election.time());

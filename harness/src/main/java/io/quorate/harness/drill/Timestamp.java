@@ -3,8 +3,8 @@ package io.quorate.harness.drill;
 import java.time.Instant;
 
 /**
- * The same instant on the history's monotonic clock and on the wall clock, used to convert between
- * the two.
+ * A pair of simultaneous readings of the monotonic clock and the wall clock. The pair is used to
+ * convert between the monotonic timestamps of recorded operations and wall-clock times.
  */
 record Timestamp(long nanos, Instant wall) {
   static Timestamp now() {

@@ -13,14 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts acknowledged writes that are missing from the final state, and writes that were applied
- * more than once. Each key must have been absent initially, never deleted, and read after its last
- * write, so that its version equals the number of applied writes.
+ * Counts acknowledged writes that were lost, and writes that were applied more than once. The
+ * audit relies on a key's version being equal to the number of writes applied to the key. Each key
+ * must therefore be absent initially, never be deleted, and be read after its last write.
  *
- * @param lost the number of acknowledged writes that the final read proves lost, because the key is
- *     absent, has an older version, or has another write's value at that version
- * @param duplicated the number of versions not explained by an acknowledged write or by a write
- *     with an unknown outcome
+ * @param lost the number of acknowledged writes that were lost; a write is lost if the final read
+ * finds no key, an older version, or a different value at the write's version
+ * @param duplicated the number of version increments beyond those that acknowledged writes and
+ * writes with an unknown outcome can account for
  */
 record WriteAudit(long lost, long duplicated) {
 
@@ -39,8 +39,8 @@ record WriteAudit(long lost, long duplicated) {
   record Put(@Nullable Object key, @Nullable Object value) {}
 
   /**
-   * Returns the number of lost acknowledged writes, ignoring the given ones. Every written value
-   * must be unique.
+   * Returns the number of acknowledged writes that were lost, not counting the writes in {@code
+   * excluded}. Writes are identified by key and value, so every written value must be unique.
    */
   static long lostExcluding(Set<Put> excluded, History history) {
     var rest =

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals between consecutive acknowledged writes of the probe (the client thread that
- * measures availability), from the last acknowledgment before the first fault to the end of the
- * drill.
+ * The intervals between consecutive write acknowledgments, as seen by a client thread that writes
+ * sequentially during a drill. A long interval indicates an outage. The intervals cover the time
+ * from the last acknowledgment before the first fault to the end of the drill.
  *
- * @param all the gaps in chronological order
+ * @param all the intervals in chronological order
  */
 record WriteGaps(List<Gap> all) {
   WriteGaps {
@@ -35,15 +35,18 @@ record WriteGaps(List<Gap> all) {
       }
       last = probe.endNanos();
     }
-    // If the last write was not acknowledged, the final gap lasts at least until the probe
-    // stopped.
+    // If the last write was never acknowledged, the final outage lasted at least until the client
+    // stopped writing.
     if (last != Long.MIN_VALUE && probes.getLast().endNanos() > last) {
       gaps.add(new Gap(last, probes.getLast().endNanos()));
     }
     return new WriteGaps(gaps);
   }
 
-  /** Returns the median gap in milliseconds, or 0 if there are no gaps. */
+  /**
+   * Returns the median interval between write acknowledgments in milliseconds, or 0 if no interval
+   * was recorded.
+   */
   long p50Ms() {
     if (all.isEmpty()) return 0;
     var sorted = all.stream().map(Gap::nanos).sorted().toList();

@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A cgroup (v2) that identifies processes to the packet filter. A socket opened by a process in the
- * cgroup stays associated with it permanently. The cgroup sets no resource limits.
+ * A Linux cgroup (v2) that lets nftables rules match packets by the process that sent them. A
+ * socket opened by a process in the cgroup stays associated with the cgroup permanently. The
+ * cgroup sets no resource limits.
  */
 final class ControlGroup {
   /** The directory against which {@code nft} resolves cgroup paths. */
@@ -41,8 +42,8 @@ final class ControlGroup {
   }
 
   /**
-   * Creates a cgroup directly under the root, so that it matches {@code level 1} in an nftables
-   * rule.
+   * Creates a cgroup directly under the root cgroup, so that the nftables expression {@code socket
+   * cgroupv2 level 1} can match it.
    */
   static ControlGroup create(Path root, String name) throws IOException {
     return new ControlGroup(Files.createDirectories(root.resolve(name)));

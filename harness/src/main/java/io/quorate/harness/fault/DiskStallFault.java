@@ -45,7 +45,10 @@ public final class DiskStallFault implements Fault {
     return node;
   }
 
-  /** Returns false, because a leader with a stalled disk may continue to send heartbeats. */
+  /**
+   * Returns false, because a leader with a stalled disk may continue to send heartbeats and so
+   * remain the leader.
+   */
   @Override
   public boolean endsLeadership() {
     return false;
@@ -83,8 +86,8 @@ public final class DiskStallFault implements Fault {
         .map(reason -> reason + ". " + setupInstructions());
   }
 
-  // Returns the paths that must stay writable. The cluster directory holds cluster.json and the
-  // node logs.
+  // Returns the paths that must stay writable while the node's file system is frozen. They include
+  // the cluster directory, which holds cluster.json and the node logs.
   private List<Path> protectedPaths() {
     var others = new ArrayList<>(outputFiles);
     others.add(cluster.directory());
@@ -95,7 +98,7 @@ public final class DiskStallFault implements Fault {
 
   /**
    * Returns the reason why the file system that contains {@code data} must not be frozen, or empty
-   * if freezing it is safe. Depends only on the arguments.
+   * if freezing that file system is safe.
    */
   static Optional<String> unsafeReason(
       String node, Path data, List<Path> allData, List<Path> others, List<MountInfo> mounts) {

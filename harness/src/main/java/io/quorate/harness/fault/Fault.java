@@ -24,8 +24,8 @@ public interface Fault {
   void inject() throws Exception;
 
   /**
-   * Returns the {@link System#nanoTime} at which {@link #inject} first requested a promotion, or
-   * empty if it requested none.
+   * Returns the {@link System#nanoTime} at which {@link #inject} first asked the cluster to
+   * promote a replica to primary. Returns empty if this fault involves no promotion.
    */
   default OptionalLong promotedNanos() {
     return OptionalLong.empty();
@@ -43,8 +43,8 @@ public interface Fault {
   }
 
   /**
-   * Returns whether the fault sets in gradually and takes full effect only when {@link #inject}
-   * returns.
+   * Returns whether the fault takes effect gradually, so that it is fully in effect only when
+   * {@link #inject} returns.
    */
   default boolean isGradual() {
     return false;
@@ -55,7 +55,10 @@ public interface Fault {
     return true;
   }
 
-  /** Returns how long the fault may stay active while no writes are acknowledged. */
+  /**
+   * Returns how long the drill waits for writes to resume under this fault. When this time
+   * expires, the drill reverts the fault anyway.
+   */
   default Duration maxDuration() {
     return Duration.ofSeconds(30);
   }

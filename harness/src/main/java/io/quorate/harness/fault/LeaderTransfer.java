@@ -4,8 +4,8 @@ import io.quorate.client.Admin;
 import java.time.Duration;
 
 /**
- * Makes the leader transfer leadership to the target voter or, if the target is empty, to the best
- * candidate.
+ * A fault that makes the leader transfer leadership to the voter named {@code target}. If {@code
+ * target} is an empty string, the leader chooses the best candidate.
  */
 public record LeaderTransfer(String node, String target, Admin admin) implements Fault {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -61,8 +61,8 @@ public final class PartitionFault implements Fault {
    * Creates a partition that isolates the node from the given peers.
    *
    * @param peers the names of the peers
-   * @param maxDuration the maximum duration; a watchdog reverts the partition if it lasts much
-   *     longer, even if this process has exited
+   * @param maxDuration how long the partition is expected to last at most; if it lasts much
+   * longer, a separate watchdog process removes it, even if this process has exited
    */
   public PartitionFault(
       String node, List<String> peers, Duration maxDuration, LocalCluster cluster) {

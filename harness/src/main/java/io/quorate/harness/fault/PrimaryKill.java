@@ -16,8 +16,9 @@ import java.util.OptionalLong;
  */
 public final class PrimaryKill implements Fault {
   /**
-   * The delay between promoting a replica and killing that new primary, chosen so that the other
-   * replicas have only just started to follow it.
+   * The delay between promoting a replica and killing that new primary. The delay is short, so
+   * that the second failure occurs just after the other replicas have started to follow the new
+   * primary.
    */
   private static final Duration KILL_INTERVAL = Duration.ofSeconds(3);
 
@@ -60,8 +61,8 @@ public final class PrimaryKill implements Fault {
   }
 
   /**
-   * Returns false, so that the drill does not require the cluster to stay available without this
-   * node. The outage until the promotion is an intended part of this fault.
+   * Returns false to skip the safety check that the cluster stays available without this node.
+   * Killing the primary deliberately causes an outage, which lasts until a replica is promoted.
    */
   @Override
   public boolean stopsNode() {

@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A shell process that reverts a fault if the drill cannot. It acts within a second after the drill
- * process exits for any reason, or when the fault has lasted well beyond its maximum duration.
+ * A separate shell process that reverts an injected fault if the process that injected it cannot.
+ * The watchdog acts within a second after that process exits for any reason. It also acts when the
+ * fault has lasted well beyond its maximum duration.
  */
 final class RecoveryWatchdog {
   private static final Duration MARGIN = Duration.ofSeconds(30);
@@ -35,7 +36,10 @@ final class RecoveryWatchdog {
     return start(undo, maxDuration, ProcessHandle.current());
   }
 
-  /** Starts a watchdog for the given process. */
+  /**
+   * Starts a watchdog that runs the {@code undo} shell command if the given process exits or the
+   * fault lasts well beyond {@code maxDuration}.
+   */
   static RecoveryWatchdog start(String undo, Duration maxDuration, ProcessHandle watched)
       throws IOException {
     var command = new ArrayList<>(NodeProcess.detached());
@@ -58,7 +62,8 @@ final class RecoveryWatchdog {
   }
 
   /**
-   * Stops the watchdog without running its command. Call this after the fault has been reverted.
+   * Stops the watchdog without letting it run its undo command. Call this method after the fault
+   * has been reverted.
    */
   void release() {
     var children = process.descendants().toList();

@@ -10,9 +10,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed-loop load generator. Its callers are spread over the targets, and each keeps one
- * operation outstanding. A caller has no thread of its own: it sends its next operation on the
- * thread that completed the previous one, or after a pause if that operation failed.
+ * A closed-loop load generator. It simulates a fixed number of callers, which are spread over the
+ * client connections and each keep one operation outstanding. A caller has no thread of its own.
+ * Its next operation is sent by the thread that completed the previous one, or after a pause if
+ * the previous one failed.
  */
 final class ClosedLoopGenerator implements LoadGenerator {
   private final LoadRecorder recorder;
@@ -23,8 +24,9 @@ final class ClosedLoopGenerator implements LoadGenerator {
   private volatile boolean stopped;
 
   /**
-   * Creates a generator with {@code count} callers. After a failed operation, a caller is resumed
-   * through {@code afterPause}, which must run its tasks after a backoff delay.
+   * Creates a generator with {@code count} simulated callers. After an operation fails, the
+   * caller's next operation is submitted to the {@code afterPause} executor, which must run tasks
+   * after a backoff delay.
    */
   ClosedLoopGenerator(
       LoadPlan plan,
@@ -66,11 +68,11 @@ final class ClosedLoopGenerator implements LoadGenerator {
   }
 
   /*
-   * Two threads can enter a caller: the one that sends an operation and the one that completes it.
-   * They are the same thread if the future is already complete. A thread that arrives while the
-   * loop in run() is active only increments `turns`, and the active thread sends the next
-   * operation. This keeps the stack from growing, confines the fields to one thread at a time, and
-   * ensures that a caller never has two operations outstanding.
+   * A Caller is used by the thread that sends an operation and by the thread that completes the
+   * operation. These are the same thread if the future is already complete. If a thread calls
+   * run() while the send loop is active, that thread only increments `turns`, and the active
+   * thread sends the next operation. This prevents unbounded recursion and lets only one thread at
+   * a time access the fields. It also ensures that a Caller never has two operations outstanding.
    */
   private final class Caller implements Runnable, BiConsumer<Object, Throwable> {
     private final LoadTarget target;
@@ -84,7 +86,10 @@ final class ClosedLoopGenerator implements LoadGenerator {
       this.choices = choices;
     }
 
-    /** Sends this caller's next operation, or leaves it to the thread that is already sending. */
+    /**
+     * Sends this simulated caller's next operation. If the send loop is already running, asks that
+     * loop to send the operation instead.
+     */
     @Override
     public void run() {
       if (turns.getAndIncrement() > 0) return;

@@ -1,8 +1,9 @@
 package io.quorate.harness.load;
 
 /**
- * The key by which failures are grouped and counted. A get has no side effects, so its outcome is
- * never unknown.
+ * The category under which a load test counts a failed operation. {@code unknown} is true if the
+ * operation may have been applied despite the failure. It is always false for a get, which has no
+ * side effects.
  */
 record FailureCategory(OperationKind kind, String code, boolean unknown) {
   static FailureCategory of(OperationKind kind, OperationFailure failure) {

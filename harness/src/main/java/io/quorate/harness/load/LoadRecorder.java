@@ -75,7 +75,10 @@ final class LoadRecorder {
     return thrown instanceof CompletionException && cause != null ? cause : thrown;
   }
 
-  /** Records operations that were due but could not be sent. */
+  /**
+   * Counts operations that were scheduled but skipped, because too many were outstanding or the
+   * load generator fell behind.
+   */
   void notSent(long count) {
     notSent.add(count);
   }

@@ -37,7 +37,10 @@ public final class LoadReport {
     return result;
   }
 
-  /** Returns whether the run stopped early or the store was unresponsive at its end. */
+  /**
+   * Returns whether the results are incomplete, because the load test stopped early or the store
+   * was unresponsive when the test ended.
+   */
   public boolean partial() {
     return result != RunResult.DONE;
   }
@@ -142,8 +145,8 @@ public final class LoadReport {
   }
 
   /**
-   * Returns the number of open-loop operations that were due but not sent, because too many were
-   * outstanding or the generator fell behind.
+   * Returns the number of operations that a fixed-rate (open-loop) test scheduled but skipped,
+   * because too many were outstanding or the load generator fell behind.
    */
   public long notSent() {
     return measured.notSent() + late.notSent();
@@ -154,7 +157,10 @@ public final class LoadReport {
     return unfinished;
   }
 
-  /** Returns the sample for each second of the run, including the warm-up. */
+  /**
+   * Returns the throughput and latency statistics for each second of the load test, including the
+   * warm-up.
+   */
   public List<PerSecondSample> perSecond() {
     return perSecond;
   }

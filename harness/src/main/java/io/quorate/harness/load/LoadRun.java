@@ -20,15 +20,18 @@ public final class LoadRun {
   /** The interval between checks while waiting for in-flight operations to complete. */
   private static final long POLL_INTERVAL_NANOS = SECOND / 10;
 
-  /** How long to wait for in-flight operations beyond their own timeout. */
+  /**
+   * The extra time, in addition to the call timeout, that the load test waits for in-flight
+   * operations at its end.
+   */
   private static final long GRACE_NANOS = 2 * SECOND;
 
   /** How long to wait for in-flight operations after the run has been interrupted. */
   private static final long INTERRUPTED_DRAIN_NANOS = SECOND;
 
   /**
-   * The minimum time for which all operations must fail before the run is aborted. A shorter outage
-   * is measured instead.
+   * The minimum time for which all operations must fail before the load test is aborted. After a
+   * shorter outage, the test continues and the outage shows up in the results.
    */
   private static final long MIN_FAILURE_TIMEOUT_NANOS = 10 * SECOND;
 
@@ -39,9 +42,10 @@ public final class LoadRun {
   private static final long FAILURE_BACKOFF_MS = 50;
 
   /**
-   * The durations of a run.
+   * The warm-up time, measurement time and call timeout of a load test.
    *
-   * @param callTimeout the time after which the targets fail an operation
+   * @param callTimeout the time after which a client fails an operation that has received no
+   * response
    */
   public record Times(int warmUpSeconds, int seconds, Duration callTimeout) {}
 
@@ -93,8 +97,8 @@ public final class LoadRun {
   /**
    * Runs the load test and returns its report.
    *
-   * @param interruption a latch that stops the run early when released
-   * @param progress the consumer of the sample taken each second
+   * @param interruption a latch that stops the test early when released
+   * @param progress a callback that receives the statistics for each second
    */
   public LoadReport run(CountDownLatch interruption, Consumer<PerSecondSample> progress)
       throws InterruptedException {
@@ -155,9 +159,9 @@ public final class LoadRun {
   }
 
   /**
-   * Returns the final result of the run. If the run ends with a streak of failures, the store
-   * counts as unresponsive only if that streak lasted at least half the call timeout, so a few
-   * quick rejections do not count.
+   * Returns the final result of the load test. If all operations were failing when the test ended,
+   * the store may be reported as unresponsive. The failures must have lasted at least half the
+   * call timeout, so that a few quick rejections at the end do not count.
    */
   private RunResult verdict(RunResult result, IntervalTotals totals) {
     if (result != RunResult.DONE) return result;
@@ -190,8 +194,8 @@ public final class LoadRun {
     }
 
     /**
-     * Returns the time since the first operation of the current failure streak started, or 0 if
-     * operations are not failing.
+     * Returns how long all operations have been failing, measured from the start of the first
+     * failed operation. Returns 0 if operations are currently succeeding.
      */
     long nanos(long now) {
       return failing ? now - since : 0;

@@ -4,11 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the store under test. Implementations must be thread-safe, should complete every
- * future within a timeout, and may keep the arrays passed to them.
+ * A client of the store under test. Implementations must be thread-safe and should complete every
+ * future within a timeout. They may retain the arrays passed to them.
  *
- * <p>Futures may complete on any thread, and the next operation is sent from that thread. Running
- * callbacks sequentially on a few threads distorts the measurement least.
+ * <p>Futures may complete on any thread, and the load generator sends the next operation from that
+ * thread. For the most accurate measurements, complete futures on a small number of threads.
  */
 public interface LoadTarget {
   CompletableFuture<?> put(byte[] key, byte[] value);

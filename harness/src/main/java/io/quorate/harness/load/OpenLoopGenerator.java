@@ -28,7 +28,11 @@ final class OpenLoopGenerator implements LoadGenerator {
   private final Thread thread =
       Thread.ofPlatform().daemon().name("bench-pace").unstarted(this::send);
 
-  /** The number of in-flight operations, plus one until the sender thread has finished. */
+  /**
+   * The number of in-flight operations. The count starts at one and the sender thread subtracts
+   * that one when it finishes, so the count cannot reach zero while operations are still being
+   * sent.
+   */
   private final AtomicInteger outstanding = new AtomicInteger(1);
 
   private final CountDownLatch idle = new CountDownLatch(1);
@@ -79,7 +83,7 @@ final class OpenLoopGenerator implements LoadGenerator {
     finish();
   }
 
-  /** Starts the schedule, with the first operation due immediately. */
+  /** Starts the fixed-rate send schedule. The first operation is due immediately. */
   void begin() {
     startedAt = clock.nanos();
   }
@@ -108,8 +112,8 @@ final class OpenLoopGenerator implements LoadGenerator {
   }
 
   /**
-   * Finishes the run. Operations that were due but still unsent when the generator was stopped are
-   * counted as not sent.
+   * Ends the send schedule. Operations whose send time had passed but that were still unsent when
+   * the generator stopped are reported as "not sent".
    */
   void finish() {
     var missed = 0L;

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a Quorate client to the load generator, with separately configured views for writes and
- * reads.
+ * Adapts a Quorate client to the load generator. Puts and gets use separate {@link AsyncKv}
+ * instances, so that each can have its own options.
  */
 public record QuorateTarget(AsyncKv writes, AsyncKv reads) implements LoadTarget {
   @Override

@@ -3,7 +3,10 @@ package io.quorate.harness.load;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** Chooses random operations, keys and values for one sender. Not thread-safe. */
+/**
+ * Chooses random operations, keys and values for a load test. Not thread-safe; each sender of
+ * operations has its own instance.
+ */
 final class RandomChoices {
   private final LoadPlan plan;
   private final ValueGenerator values;

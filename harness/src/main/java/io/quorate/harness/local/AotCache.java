@@ -23,8 +23,9 @@ public final class AotCache {
   private AotCache() {}
 
   /**
-   * Writes the checksum file for a cache. Call this while {@code cache} is being recorded from
-   * {@code jar} and its libraries.
+   * Writes the checksum file that lists the hashes of the jars from which an ahead-of-time (AOT)
+   * cache is built. Call this method while {@code cache} is being recorded from {@code jar} and
+   * its libraries.
    */
   public static void writeChecksums(Path jar, String cache) throws IOException {
     var directory = jar.toAbsolutePath().resolveSibling("");
@@ -36,8 +37,9 @@ public final class AotCache {
   }
 
   /**
-   * Returns the jars to hash. Third-party jars are omitted, because their names contain their
-   * version and are listed in the runnable jar.
+   * Returns the jars whose hashes go into the checksum file. Third-party jars are omitted. Their
+   * file names contain their version and are listed in the runnable jar, so upgrading one changes
+   * the runnable jar's hash.
    */
   private static List<Path> jars(Path directory, Path jar) throws IOException {
     var jars = new ArrayList<>(List.of(jar));
@@ -56,14 +58,15 @@ public final class AotCache {
     }
   }
 
-  /** Returns whether the cache exists and was built from the current jars. */
+  /** Returns whether the ahead-of-time (AOT) cache exists and was built from the current jars. */
   static boolean isUsable(Path cache) {
     return Files.exists(cache) && VERIFIED.computeIfAbsent(cache, AotCache::verify);
   }
 
   /**
-   * Verifies the hashes with {@code sha256sum}, because a freshly started JVM would need about 100
-   * ms to compute them.
+   * Verifies that the jars still match the hashes recorded for the ahead-of-time (AOT) cache. Runs
+   * {@code sha256sum}, because a freshly started JVM would need about 100 ms to compute the
+   * hashes.
    */
   private static boolean verify(Path cache) {
     try {

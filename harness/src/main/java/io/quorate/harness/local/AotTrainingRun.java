@@ -34,8 +34,9 @@ public final class AotTrainingRun {
   @SuppressWarnings("CatchAndPrintStackTrace") // printed in the build output
   public static void main(String[] args) throws Exception {
     RocksLibrary.extractNextToJar(); // saves each node from unpacking the library
-    // The build passes the AOT cache's name only when it records the cache with the nodes' JVM
-    // options. No other cache is used, so no other cache needs checksums.
+    // The build passes the name of the AOT cache only when it records the cache with the JVM
+    // options that nodes use. Only that cache is used later, so only that cache needs a checksum
+    // file.
     if (args.length > 0)
       AotCache.writeChecksums(Path.of(System.getProperty("java.class.path")), args[0]);
     var directory = Files.createTempDirectory("quorate-training");

@@ -20,8 +20,8 @@ final class ClusterReadiness {
   }
 
   /**
-   * Waits until all nodes accept writes and returns empty. If a node exits in the meantime, stops
-   * waiting and returns that node.
+   * Waits until all nodes accept writes, and then returns empty. If a node's process exits in the
+   * meantime, returns a failure that identifies the node.
    */
   Optional<NodeStartFailure> await() throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();

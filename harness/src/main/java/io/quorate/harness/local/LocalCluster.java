@@ -165,9 +165,9 @@ public final class LocalCluster {
   }
 
   /**
-   * Disables bootstrapping in the nodes' configuration files, so that a node that loses its data
-   * cannot create a second cluster, even if a process supervisor restarts it. Does nothing if the
-   * user has set this option explicitly.
+   * Disables bootstrapping in the nodes' configuration files. Otherwise, a node that lost its data
+   * could create a second cluster when it is restarted, for example by a process supervisor. Does
+   * nothing if the user has set {@code membership.allow_bootstrap} explicitly.
    */
   private void forbidBootstrap() throws IOException {
     if (hasData() && !file.settings().containsKey(ClusterFile.ALLOW_BOOTSTRAP)) {
@@ -226,8 +226,8 @@ public final class LocalCluster {
   }
 
   /**
-   * Fails if the node is running but cannot serve requests, for example because it was removed from
-   * its cluster.
+   * Throws an exception if the node is running but cannot serve requests, for example because the
+   * node was removed from its cluster.
    */
   private static void requireServing(LocalNode node) throws IOException {
     var status = NodeHttpClient.get(node, "/status");
@@ -242,7 +242,7 @@ public final class LocalCluster {
   private static boolean hasFinishedStartup(LocalNode node) {
     try {
       var status = NodeHttpClient.get(node, "/status");
-      // A node reports its Raft address only after it has joined a group.
+      // A node's status includes its Raft address only after the node has joined the cluster.
       return hasField(status, "raft") || hasField(status, "reason");
     } catch (IOException e) {
       return false;
@@ -283,8 +283,8 @@ public final class LocalCluster {
    */
   public Map<String, String> stop(List<LocalNode> requested, Duration grace)
       throws IOException, InterruptedException {
-    // Look the nodes up again, because the caller's copies may predate their start and lack the
-    // PIDs.
+    // Look the nodes up again. The caller's LocalNode objects may have been created before the
+    // processes started, in which case they contain no PIDs.
     var nodes = requested.stream().map(node -> node(node.name())).toList();
     var running = new LinkedHashMap<LocalNode, ProcessHandle>();
     for (var node : nodes) NodeProcess.find(node).ifPresent(process -> running.put(node, process));
@@ -342,8 +342,8 @@ public final class LocalCluster {
   }
 
   /**
-   * Deletes the files that {@code up} created, and the cluster directory itself if it is then
-   * empty.
+   * Deletes the files that {@code quorate up} created. Also deletes the cluster directory if
+   * nothing else remains in it.
    */
   public void wipe() throws IOException {
     for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates the configuration file of a local node from the cluster's topology, overridden by the
- * settings given with {@code --set}.
+ * Generates the configuration file of a local node. The settings are derived from the cluster's
+ * topology, and any settings given with {@code quorate up --set} take precedence.
  */
 public final class NodeConfigFile {
   /**
@@ -82,8 +82,8 @@ public final class NodeConfigFile {
   }
 
   /**
-   * Returns whether the node would bootstrap a second cluster, because it is the only initial voter
-   * and has no data while other nodes do.
+   * Returns whether starting the node would bootstrap a second cluster. This happens if the node
+   * is the only initial voter and has lost its data while other nodes still have theirs.
    */
   static boolean wouldBootstrapSecondCluster(ClusterFile cluster, LocalNode node) {
     return voters(cluster).equals(List.of(node))

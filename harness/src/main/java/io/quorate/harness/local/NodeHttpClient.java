@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Queries a local node over HTTP. Starting a full cluster client instead would cost about a third
- * as much CPU time as starting a node.
+ * Queries a local node over HTTP. The regular gRPC client is not used, because initializing it
+ * costs about a third as much CPU time as starting a node.
  */
 final class NodeHttpClient {
   /**

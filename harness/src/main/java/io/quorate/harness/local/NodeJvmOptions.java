@@ -20,11 +20,12 @@ public final class NodeJvmOptions {
   /**
    * Default environment variables for a node, applied unless the user has set them.
    *
-   * <p>Without them, glibc keeps an arena of up to 64 MiB for every thread that has called malloc,
-   * and RocksDB has many threads. It also returns write batches of one or two megabytes to the
-   * kernel, which must zero the pages again for the next batch. The defaults make glibc request
-   * huge pages in large increments, because page faults on small pages slow down startup. They also
-   * keep RocksDB from spawning three processes to detect musl when the musl loader is absent.
+   * <p>Without these variables, glibc keeps a malloc arena of up to 64 MiB for every thread, and
+   * RocksDB has many threads. glibc also returns the memory of each write batch (one or two
+   * megabytes) to the kernel, which must zero the pages again for the next batch. In addition, the
+   * variables make glibc request huge pages in large increments, because page faults on small
+   * pages slow down startup. If the musl C library is not installed, another variable tells
+   * RocksDB so, which saves RocksDB from spawning three processes to find out.
    */
   public static final Map<String, String> ENVIRONMENT = environment();
 
@@ -90,8 +91,8 @@ public final class NodeJvmOptions {
   }
 
   /**
-   * Returns whether musl is installed, even alongside glibc, in which case RocksDB must run its own
-   * detection.
+   * Returns whether the musl C library is installed, possibly alongside glibc. If it is, RocksDB
+   * must be left to detect which of the two libraries is in use.
    */
   private static boolean hasMusl() {
     var linkers = Path.of("/lib").toFile().list((directory, name) -> name.startsWith("ld-musl-"));
@@ -123,7 +124,8 @@ public final class NodeJvmOptions {
     return command;
   }
 
-  // Normally the runnable jar, but a full class path when run from an IDE or a test.
+  // Returns the class path for a node's JVM. This is normally just the runnable jar, but it has
+  // many entries when the code runs from an IDE or a test.
   private static String classPath() {
     var current = System.getProperty("java.class.path");
     return isJar(current) ? Path.of(current).toAbsolutePath().toString() : current;
@@ -143,9 +145,10 @@ public final class NodeJvmOptions {
   }
 
   /**
-   * Returns the JVM options that enable the AOT cache next to the jar, or an empty list if the
-   * cache is missing or was built from other jars. The JVM ignores a cache that does not match its
-   * version and options, which only delays startup by a few seconds.
+   * Returns the JVM options that enable the ahead-of-time (AOT) cache stored next to the jar.
+   * Returns an empty list if the cache is missing or was built from other jars. If the cache was
+   * recorded with a different JVM version or options, the JVM ignores the cache and starts a few
+   * seconds more slowly.
    */
   public static List<String> aotCache(Path jar) {
     var cache = jar.resolveSibling("quorate.aot");

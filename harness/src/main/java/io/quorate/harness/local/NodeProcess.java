@@ -75,7 +75,8 @@ public final class NodeProcess {
       var setsid = Path.of(directory, "setsid");
       if (Files.isExecutable(setsid)) return List.of(setsid.toString());
     }
-    // As with nohup, ignored signals stay ignored across exec, and the JVM respects this.
+    // Ignore SIGHUP and SIGINT, much as nohup does. The signals stay ignored after exec, and the
+    // JVM does not install handlers for them.
     return List.of("/bin/sh", "-c", "trap '' HUP INT; exec \"$@\"", "sh");
   }
 
@@ -91,9 +92,9 @@ public final class NodeProcess {
   }
 
   /**
-   * Returns whether the process belongs to the node, judging by its start time or command line. The
-   * command line alone is not enough, because it can be empty or truncated while setsid executes
-   * the JVM.
+   * Returns whether the process belongs to the node, judging by the process's start time or
+   * command line. The command line alone is not enough, because it can be empty or truncated while
+   * {@code setsid} replaces itself with the JVM.
    */
   private static boolean belongsTo(LocalNode node, ProcessHandle process) {
     if (isZombie(process.pid())) return false;

@@ -58,7 +58,7 @@ public record LogFile(Path path) {
    * Asserts that the log contains no errors other than those matching an {@code allowed} pattern.
    *
    * @param node the node name to use in the failure message
-   * @throws AssertionError if there are other errors; the message quotes all of them
+   * @throws AssertionError if the log contains unexpected errors; the message quotes all of them
    */
   public void requireNoErrors(String node, List<Pattern> allowed) {
     var errors =

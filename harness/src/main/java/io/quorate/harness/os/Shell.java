@@ -38,9 +38,10 @@ public final class Shell {
   }
 
   /**
-   * Runs a command and returns its standard output and standard error, stripped.
+   * Runs a command and returns its standard output and standard error, without leading or trailing
+   * whitespace.
    *
-   * @throws HarnessException if the command fails; the message includes its output
+   * @throws HarnessException if the command fails; the message includes the command's output
    */
   public static String run(String... command) {
     return runWithInput("", command);

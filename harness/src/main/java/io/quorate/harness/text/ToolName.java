@@ -1,8 +1,9 @@
 package io.quorate.harness.text;
 
 /**
- * Holds the name that the user invoked the CLI with. In a source tree this is {@code ./quorate},
- * which is not on the {@code PATH}.
+ * Holds the command name with which the user invoked the CLI, so that hints can be copied into a
+ * shell. In a source checkout, the name is {@code ./quorate}, because the script is not on the
+ * {@code PATH}.
  */
 public final class ToolName {
   /** The command name to use in hints that users copy into a shell. */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Builds history files for tests, with times given in milliseconds. */
+/** Builds histories of client operations for tests. Times are given in milliseconds. */
 final class Histories {
   static final String PROBE = "d/probe";
 

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class LoadRecorderTest {
   /**
-   * A target that treats the response "hit" as a hit and uses an exception's message as its error
-   * code.
+   * A stub client for which a get has found a value only if the response is the string "hit". The
+   * stub uses an exception's message as the error code.
    */
   private static final class StubTarget implements LoadTarget {
     @Override

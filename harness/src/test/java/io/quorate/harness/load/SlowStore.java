@@ -25,7 +25,7 @@ final class SlowStore implements LoadTarget {
     clock.schedule(ms, () -> dead = true);
   }
 
-  /** Stops completing new operations after the given delay. */
+  /** Simulates a hang. Operations sent after the given delay never complete. */
   void hangAfter(long ms) {
     clock.schedule(ms, () -> unresponsive = true);
   }

@@ -3,8 +3,9 @@ package io.quorate.server.api;
 /**
  * Identifies the sender of a request.
  *
- * @param name the name that the client gave, or else its address; for a forwarded request, the name
- *     of the original caller, or else the name of the forwarding node
+ * @param name the name that the client supplied, or its address if it supplied none. A forwarded
+ * request keeps the original client's name if that is known, and otherwise has the name of the
+ * forwarding node
  */
 public record Caller(Origin origin, String name) {
   /** The source of a request: a client, another node that forwards it, or this node itself. */

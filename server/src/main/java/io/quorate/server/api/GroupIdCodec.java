@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** Converts a group ID between its UUID text and its 16-byte wire format. */
+/**
+ * Converts a Raft group ID between a UUID string and the 16 bytes that are sent over the network.
+ */
 public final class GroupIdCodec {
   private static final int BYTES = 16;
 
@@ -19,7 +21,10 @@ public final class GroupIdCodec {
     return ByteString.copyFrom(buffer.flip());
   }
 
-  /** Formats a received group ID for use in messages. Accepts malformed IDs of any length. */
+  /**
+   * Formats a Raft group ID that was received from the network, for use in error messages. Accepts
+   * malformed IDs of any length.
+   */
   public static String text(ByteString group) {
     ByteBuffer buffer = group.asReadOnlyByteBuffer();
     return group.size() == BYTES

@@ -6,11 +6,11 @@ import io.quorate.proto.v1.Outcome;
 import java.util.Optional;
 
 /**
- * Builds the group identity that a node sends to its callers, and checks that a caller is
- * addressing the same group.
+ * Builds the identity (cluster ID, name and epoch) that a node sends to clients and peers, and
+ * checks that a request is addressed to this node's cluster.
  */
 public final class GroupIdentities {
-  /** The version of the protocol that clients and nodes speak. */
+  /** The version of the network protocol that clients and nodes use. */
   public static final int PROTOCOL = 1;
 
   private GroupIdentities() {}
@@ -18,7 +18,7 @@ public final class GroupIdentities {
   /**
    * Returns the identity of a cluster as it is sent to clients and peers.
    *
-   * @param clusterId the cluster's UUID, which is the same in all epochs
+   * @param clusterId the cluster's UUID, which does not change when a new primary is promoted
    * @param cluster the configured name of the cluster
    */
   public static GroupIdentity of(String clusterId, long epoch, String cluster) {
@@ -31,8 +31,9 @@ public final class GroupIdentities {
   }
 
   /**
-   * Returns the error for a caller that belongs to another cluster or has seen a later epoch, or
-   * empty if the caller can be served.
+   * Returns an error if the caller belongs to another cluster, or if the caller has seen a later
+   * epoch (the tenure of a primary) than this node. Returns empty if this node can serve the
+   * caller.
    */
   public static Optional<RequestException> rejection(GroupIdentity local, GroupIdentity caller) {
     if (!caller.getGroupId().equals(local.getGroupId())) {

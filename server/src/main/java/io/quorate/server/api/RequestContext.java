@@ -5,8 +5,8 @@ import java.time.Duration;
 /**
  * The context of a request: its deadline, its caller and its memory reservation.
  *
- * @param memory the reservation, which grows as the request allocates; the endpoint closes it once
- *     the reply is sent
+ * @param memory tracks the memory that the request uses; the gRPC or HTTP server releases the
+ * reservation once the reply is sent
  */
 public record RequestContext(Deadline deadline, Caller caller, RequestMemory.Reservation memory) {
   /** Creates a context without a memory limit. */

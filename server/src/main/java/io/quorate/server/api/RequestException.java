@@ -5,9 +5,10 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 
 /**
- * A failed request, with the error code and outcome that are returned to the client. The factory
- * methods set the outcome that belongs to each code; see error.proto. The exception has no stack
- * trace, because it represents a response and not a bug.
+ * Signals a failed request. Carries the error code for the client, and the outcome, which states
+ * whether the request took effect. The factory methods set the outcome that belongs to each code;
+ * see error.proto. The exception has no stack trace, because it represents a response and not a
+ * bug.
  */
 public final class RequestException extends RuntimeException {
   private static final long serialVersionUID = 1;

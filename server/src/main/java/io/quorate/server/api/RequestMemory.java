@@ -30,12 +30,15 @@ public final class RequestMemory {
   @GuardedBy("this")
   private long reservedBySmall;
 
-  /** Creates a pool of this many bytes. */
+  /** Creates a memory pool for requests, with the given limit in bytes. */
   public RequestMemory(long limit) {
     this.limit = limit;
   }
 
-  /** Returns the pool that all nodes of this process share: a quarter of the heap. */
+  /**
+   * Returns the request memory pool that all nodes in this process share. Its limit is a quarter
+   * of the heap.
+   */
   public static RequestMemory ofThisProcess() {
     return PROCESS;
   }
@@ -50,7 +53,7 @@ public final class RequestMemory {
     return new Reservation();
   }
 
-  /** Returns the bytes that are reserved now. */
+  /** Returns the number of bytes that requests have currently reserved. */
   public synchronized long reserved() {
     return reserved;
   }
@@ -80,7 +83,7 @@ public final class RequestMemory {
     resize(reservation, wanted);
   }
 
-  /** The memory of one request. Thread-safe. */
+  /** The memory that is reserved for one request. Thread-safe. */
   public final class Reservation implements AutoCloseable {
     private volatile long bytes;
 
@@ -94,12 +97,12 @@ public final class RequestMemory {
     private Reservation() {}
 
     /**
-     * Starts an attempt at an operation whose memory requirement is unknown. If the previous
-     * attempt ran out of memory, this method reserves several times as much as that attempt used.
-     * Otherwise concurrent operations could keep running out of memory halfway through, and none
-     * would finish.
+     * Starts an attempt at an operation whose memory requirement is not known in advance. If the
+     * previous attempt ran out of memory, this method first reserves several times the amount that
+     * it used. Otherwise concurrent operations could keep running out of memory halfway through,
+     * and none would finish.
      *
-     * @throws RequestException {@code OVERLOADED} if that amount is not available yet
+     * @throws RequestException with code {@code OVERLOADED} if not enough memory is available yet
      */
     public synchronized void beginAttempt() {
       if (advance > 0) {
@@ -109,8 +112,9 @@ public final class RequestMemory {
     }
 
     /**
-     * Shrinks the reservation back to {@code bytesBefore} after an operation was rejected partway
-     * through, and records how much to reserve for its next attempt.
+     * Releases the memory of an operation that hit the memory limit partway through, by shrinking
+     * the reservation to {@code bytesBefore}. Records how much memory the operation used, so that
+     * its next attempt can reserve more in advance.
      */
     public synchronized void abandonAttempt(long bytesBefore) {
       advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
@@ -118,9 +122,9 @@ public final class RequestMemory {
     }
 
     /**
-     * Reserves more memory.
+     * Adds the given number of bytes to this reservation.
      *
-     * @throws RequestException {@code OVERLOADED} if other requests hold too much
+     * @throws RequestException with code {@code OVERLOADED} if other requests hold too much memory
      */
     public synchronized void grow(long more) {
       if (more > unused) {

@@ -43,8 +43,9 @@ public final class StartupException extends RuntimeException {
   }
 
   /**
-   * Returns an exception for a node that was removed or has halted. The node's ports keep reporting
-   * the reason until the node is closed.
+   * Returns an exception for a node that cannot start because it was removed from the cluster or
+   * has halted. The node keeps its ports open until it is closed, so that it can report the reason
+   * to clients.
    */
   public static StartupException retired(String message) {
     return new StartupException(message, Kind.RETIRED);

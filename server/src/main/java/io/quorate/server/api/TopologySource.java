@@ -2,7 +2,10 @@ package io.quorate.server.api;
 
 import io.quorate.proto.v1.Topology;
 
-/** Supplies the current leader and members to be sent to clients. Thread-safe. */
+/**
+ * Supplies the cluster topology (the current leader and members) that is sent to clients.
+ * Thread-safe.
+ */
 public interface TopologySource {
   Topology current();
 

@@ -29,7 +29,10 @@ public interface WriteApi {
   List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> writes, RequestContext context, Executor replyExecutor);
 
-  /** Returns whether the response to the operation may contain the values of keys. */
+  /**
+   * Returns whether the reply to this write operation may contain stored values, and may therefore
+   * be large.
+   */
   static boolean returnsValues(Operation operation) {
     return switch (operation.getKindCase()) {
       case PUT -> operation.getPut().getReturnPrevious();
@@ -60,7 +63,9 @@ public interface WriteApi {
     };
   }
 
-  /** Counts the values in the documents and filters of an operation. */
+  /**
+   * Returns the total number of values in the document metadata and the filters of an operation.
+   */
   static int metadataValues(Operation operation) {
     int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments());
     if (operation.hasTransaction()) {

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates one backup. Downloads a checkpoint from a node, uploads the files that the repository
- * does not have yet, and verifies the stored copy before it writes the manifest.
+ * Creates one backup. Downloads a snapshot from a node, uploads the files that the repository does
+ * not have yet, verifies the stored copy, and then writes the manifest.
  */
 public final class BackupJob {
   private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
@@ -162,8 +162,8 @@ public final class BackupJob {
   }
 
   /**
-   * Links a file that the repository already has, so that it is not downloaded again. Consecutive
-   * backups of a node share most of their files.
+   * Supplies a snapshot file from the backup repository if it is already stored there, so that it
+   * need not be downloaded from the node. Consecutive backups of a node share most of their files.
    */
   private void provide(ManifestFile file, Path target) throws IOException {
     BackupManifest.Content stored = storedFiles.get(file);
@@ -211,7 +211,7 @@ public final class BackupJob {
         store.read(stored, copy, false);
         copied += file.sizeBytes();
       }
-      Files.deleteIfExists(received); // the stored copy has been read back; free the space
+      Files.deleteIfExists(received); // free the space; the upload is verified
       files.add(stored);
       done += file.sizeBytes();
     }
@@ -219,8 +219,8 @@ public final class BackupJob {
   }
 
   /**
-   * Reads a stored object back and returns whether it is intact. If it is missing or corrupt, the
-   * caller uploads the file that the node sent.
+   * Reads an object back from the repository and returns whether it is intact. If not, the caller
+   * uploads the file again.
    */
   private boolean isIntact(BackupManifest.Content stored, Path received, Path copy)
       throws IOException {
@@ -228,7 +228,7 @@ public final class BackupJob {
       store.read(stored, copy, false);
       return true;
     } catch (RequestException e) {
-      if (Files.isSymbolicLink(received)) { // nothing was downloaded to upload instead
+      if (Files.isSymbolicLink(received)) {
         throw e;
       }
       if (storedFiles.containsKey(stored.file())) {
@@ -239,7 +239,10 @@ public final class BackupJob {
     }
   }
 
-  /** Writes the catalog entry and then the manifest, which makes the backup visible. */
+  /**
+   * Writes the backup's catalog entry and then its manifest. The backup becomes visible once the
+   * manifest exists.
+   */
   private Result commit(
       Source from,
       Manifest manifest,

@@ -28,12 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backs up this node when the latest backup on its cluster's timeline is older than the configured
+ * Creates a backup of this node whenever the cluster's latest backup is older than the configured
  * interval.
  *
- * <p>Every node runs a scheduler, without coordination. Each node waits longer than the node ranked
- * before it, and the leader waits longest, so usually the first node creates the backup and the
- * others find that none is due. The work runs on one thread; {@link #status} may be called from any
+ * <p>Every node runs a scheduler, without coordination. The nodes use staggered delays, and the
+ * leader's is the longest. Usually the first node creates the backup, and the others then find
+ * that no backup is due. The work runs on one thread; {@link #status} may be called from any
  * thread.
  */
 public final class BackupScheduler implements AutoCloseable {
@@ -44,8 +44,8 @@ public final class BackupScheduler implements AutoCloseable {
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How often to check that the latest backup's objects still exist. The check lists all objects in
-   * the repository.
+   * How often to check that the files of the latest backup still exist. The check is expensive,
+   * because it lists all objects in the repository.
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
@@ -179,7 +179,8 @@ public final class BackupScheduler implements AutoCloseable {
     try {
       while (true) {
         Thread.sleep(pause);
-        // Back off, because each attempt costs a checkpoint and usually fails the same way.
+        // Back off after a failure, because each attempt takes a snapshot of the node and usually
+        // fails for the same reason.
         pause = poll() ? interval : min(pause.multipliedBy(2), maxRetry);
       }
     } catch (InterruptedException e) {
@@ -253,7 +254,10 @@ public final class BackupScheduler implements AutoCloseable {
     return !now.isBefore(notDueAt.plus(delay.multipliedBy(nodeState.rank())));
   }
 
-  /** Returns the most recent restorable backup that is part of this node's log. */
+  /**
+   * Returns the most recent restorable backup whose writes are all part of this node's history, or
+   * null if there is none.
+   */
   private @Nullable CatalogEntry findLatest(
       BackupStore repository, Catalog catalog, NodeState nodeState, Instant now)
       throws IOException {
@@ -276,10 +280,10 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /**
-   * Returns whether the repository has the wrong idea of this cluster's history (its timeline),
-   * which a new backup would correct. This happens if a forced promotion or an in-place restore was
-   * not recorded in the repository, or if a test restore made this running cluster appear to have
-   * been replaced.
+   * Returns whether the repository's record of this cluster's history is out of date, which a new
+   * backup would correct. This happens if a forced promotion or a restore was not recorded in the
+   * repository. It also happens if a test restore made the running cluster appear to have been
+   * replaced.
    */
   private static boolean hasWrongTimeline(Catalog catalog, NodeState nodeState) {
     Catalog.Cluster cluster = catalog.cluster(nodeState.group().groupId()).orElseThrow();
@@ -315,7 +319,10 @@ public final class BackupScheduler implements AutoCloseable {
     return one.compareTo(other) < 0 ? one : other;
   }
 
-  /** Pings an external monitor, which alerts when the pings stop. A failure is only logged. */
+  /**
+   * Requests {@code backup.ping_url} to tell an external monitor that a backup succeeded. A failed
+   * request is only logged.
+   */
   private void pingMonitor() throws InterruptedException {
     if (config.pingUrl().isEmpty()) {
       return;

@@ -44,7 +44,8 @@ public final class BackupStore {
   private final CatalogStore catalogStore;
 
   /**
-   * The name of the node whose configuration supplies the key, for error messages. May be empty.
+   * The name of the node whose configuration supplies the encryption key, for use in error
+   * messages. May be empty.
    */
   private final String node;
 
@@ -126,8 +127,8 @@ public final class BackupStore {
   }
 
   /**
-   * Returns a view of this store whose encryption key errors refer to the named node's
-   * configuration.
+   * Returns a view of this store whose error messages about the encryption key tell the operator
+   * to fix the named node's configuration.
    */
   public BackupStore onNode(String name) {
     return new BackupStore(repository, progress, name);
@@ -150,14 +151,13 @@ public final class BackupStore {
   }
 
   /**
-   * Returns the ID of the key that the repository was opened with, or an empty string if there is
-   * no key.
+   * Returns the ID of the encryption key that the repository was opened with, or an empty string
+   * if no key was given.
    */
   String keyId() {
     return keyId;
   }
 
-  // ---- listing ----
 
   /** Lists all backups, oldest first. Checks that their objects exist, but does not read them. */
   public List<Listed> list() throws IOException {
@@ -186,7 +186,10 @@ public final class BackupStore {
     return found;
   }
 
-  /** Reads one manifest. Returns empty if it was pruned after it was listed. */
+  /**
+   * Reads the manifest of one backup. Returns empty if a concurrent prune has deleted the
+   * manifest.
+   */
   private Optional<Listed> listed(
       CatalogEntry entry, boolean abandoned, boolean formerKey, Map<String, Long> objects)
       throws IOException {
@@ -219,7 +222,8 @@ public final class BackupStore {
   }
 
   /**
-   * Parses a decrypted manifest; throws DATA_CORRUPT if it is unusable or does not match its name.
+   * Parses a decrypted backup manifest. Throws DATA_CORRUPT if the content is invalid or does not
+   * match the ID and checksum in the object name.
    */
   static BackupManifest parseManifest(String name, byte[] json) throws IOException {
     try {
@@ -258,7 +262,6 @@ public final class BackupStore {
     return "";
   }
 
-  // ---- keys ----
 
   /**
    * Checks that the repository was opened with its current key, which is the key of the most
@@ -311,14 +314,15 @@ public final class BackupStore {
         .formatted(keyId.isEmpty() ? ", but no key was given" : other);
   }
 
-  // ---- choosing a backup ----
 
   /**
-   * Returns the latest backup on the current timeline. Never falls back to an older backup, because
-   * that would silently lose the writes in between.
+   * Returns the latest backup on the current timeline (the cluster's history, excluding writes
+   * discarded by restores). If that backup is unusable, this method fails rather than silently
+   * losing writes by returning an older one.
    *
-   * @throws RequestException NOT_FOUND if there is none; DATA_CORRUPT if it cannot be restored;
-   *     REFUSED if it needs another key, or if several clusters are using the repository
+   * @throws RequestException NOT_FOUND if there is no backup; DATA_CORRUPT if the backup cannot be
+   * restored; REFUSED if it needs another encryption key, or if several clusters are using the
+   * repository
    */
   public BackupManifest newest() throws IOException {
     Catalog catalog = catalog();
@@ -360,8 +364,8 @@ public final class BackupStore {
   }
 
   /**
-   * Returns the IDs of the backups that were created after the given one but are no longer on the
-   * current timeline, because of a restore or a forced promotion.
+   * Returns the IDs of the backups that are newer than the given one but contain writes that a
+   * restore or a forced promotion later discarded.
    */
   public List<String> abandonedSince(BackupManifest backup) throws IOException {
     Catalog catalog = catalog();
@@ -396,7 +400,7 @@ public final class BackupStore {
 
   /**
    * Throws DATA_CORRUPT if the most recent catalog entry cannot be read. That entry may record a
-   * restore, so the current timeline is unknown without it.
+   * restore, so without it the latest valid backup cannot be determined.
    */
   static void requireReadable(Catalog catalog) {
     if (!catalog.problem().isEmpty()) {
@@ -440,10 +444,10 @@ public final class BackupStore {
     return backup;
   }
 
-  // ---- verifying ----
 
   /**
-   * Reads the entire backup, opens it, and recomputes the digest from its records.
+   * Verifies a backup by reading all its files, opening them as a database, and comparing the
+   * digest of the records with the manifest.
    *
    * @throws RequestException DATA_CORRUPT, with a message that names the corrupt or missing file
    */
@@ -508,7 +512,7 @@ public final class BackupStore {
     } catch (NoSuchFileException e) {
       throw damaged(file, "is missing");
     } catch (IOException e) {
-      if (!Files.isSymbolicLink(target)) { // the local disk, not the backup, may be at fault
+      if (!Files.isSymbolicLink(target)) { // the local disk may be at fault
         throw e;
       }
       throw damaged(file, "cannot be read: " + e.getMessage());
@@ -520,7 +524,7 @@ public final class BackupStore {
         "%s in %s (state file %s) %s".formatted(file.object(), repository, file.name(), problem));
   }
 
-  /** Opens the state in a directory and recomputes its digest from its records. */
+  /** Opens the database in a directory and recomputes the digest of all its records. */
   StateVerification verifyState(Path directory) {
     return verifyState(directory, new Throttle(0));
   }
@@ -549,7 +553,6 @@ public final class BackupStore {
     }
   }
 
-  // ---- pruning ----
 
   /**
    * Keeps the latest {@code keep} restorable backups of each active cluster's timeline and all
@@ -567,8 +570,8 @@ public final class BackupStore {
   }
 
   /**
-   * Prunes only the scheduled backups of one cluster, after that cluster has created and verified
-   * the given backup.
+   * Prunes the scheduled backups of the cluster that has just created and verified the given
+   * backup. Manual backups are not deleted.
    */
   Pruned pruneScheduled(int keep, BackupManifest created) throws IOException {
     Predicate<CatalogEntry> scope =

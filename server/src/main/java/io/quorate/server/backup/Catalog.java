@@ -12,11 +12,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * An immutable snapshot of a repository's history, and the rules that decide which timeline is
- * current and which backups have expired. See docs/design/040-backup-timelines-and-keys.md.
+ * An immutable list of the backups and restores recorded in a repository. It determines which
+ * backups have expired, and which timeline (a history of the data, which branches at each restore)
+ * is current. See docs/design/040-backup-timelines-and-keys.md.
  *
  * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
- * sequence number. No rule depends on a clock, except among backups that predate the catalog.
+ * sequence number. Timestamps are used only for backups that predate the catalog.
  */
 final class Catalog {
   /** The order in which entries were written. */
@@ -24,8 +25,8 @@ final class Catalog {
       Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
 
   /**
-   * Orders the entries of a timeline by log index, which keeps increasing across every kind of
-   * restore.
+   * Orders catalog entries by log index. Within one history this is chronological, because the log
+   * index keeps increasing after a restore.
    */
   static final Comparator<CatalogEntry> BY_INDEX =
       Comparator.comparingLong(CatalogEntry::index).thenComparing(BY_SEQUENCE);
@@ -50,9 +51,9 @@ final class Catalog {
     }
 
     /**
-     * Returns whether this unreadable backup may be newer than the given catalog entry. Once a
-     * repository has a catalog, its encryption key can only be changed explicitly. A manifest that
-     * has no entry and needs another key must therefore predate every stored entry.
+     * Returns whether this unreadable backup may be newer than the given catalog entry. A backup
+     * that has no catalog entry and uses a different encryption key was created before the catalog
+     * existed, so it is older than every stored entry.
      */
     boolean mayBeNewerThan(CatalogEntry entry) {
       return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
@@ -88,10 +89,10 @@ final class Catalog {
     }
 
     /**
-     * Returns whether the other cluster supersedes this one, because both descend from the same
-     * original cluster and the other was restored after this one's last catalog entry. If this
-     * cluster has no backups, it may be only a test restore, so any later entry of the other
-     * cluster supersedes it.
+     * Returns whether the other cluster has replaced this one. That is the case if both descend
+     * from the same original cluster, and the other was restored after this cluster's last catalog
+     * entry. A cluster without backups may be only a test restore, so any later entry of the other
+     * cluster replaces it.
      */
     boolean isReplacedBy(Cluster other) {
       return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
@@ -142,16 +143,16 @@ final class Catalog {
   }
 
   /**
-   * Returns the clusters that have not been replaced by a restore. If there is exactly one, its
-   * timeline is the current timeline.
+   * Returns the clusters that have not been replaced by a cluster restored from a backup. If there
+   * is exactly one, restores use its backups by default.
    */
   List<Cluster> active() {
     return active;
   }
 
   /**
-   * Returns the backups on a cluster's timeline, oldest first, including those inherited from the
-   * cluster that it was restored from.
+   * Returns the backups in a cluster's history, oldest first. If the cluster was restored from a
+   * backup, this includes that backup and its predecessors.
    */
   List<CatalogEntry> timeline(Cluster cluster) {
     return backups.stream().filter(cluster::contains).sorted(BY_INDEX).toList();
@@ -161,14 +162,17 @@ final class Catalog {
     return clusters.stream().filter(cluster -> cluster.groupId().equals(groupId)).findAny();
   }
 
-  /** Returns whether a backup is on no active cluster's timeline. */
+  /**
+   * Returns whether a backup is not part of the history of any active cluster, for example because
+   * an older backup was restored.
+   */
   boolean isAbandoned(CatalogEntry backup) {
     return active.stream().noneMatch(cluster -> cluster.contains(backup));
   }
 
   /**
-   * Returns whether a backup is the latest on the timeline of every active cluster that descends
-   * from the same original cluster.
+   * Returns whether this is the latest backup for every active cluster that descends from the same
+   * original cluster.
    */
   boolean isOnlyLatest(CatalogEntry backup) {
     return backups.contains(backup)
@@ -178,8 +182,8 @@ final class Catalog {
   }
 
   /**
-   * Returns whether a cluster has been superseded only by restored clusters that have no backups of
-   * their own yet, and so may be test restores.
+   * Returns whether a cluster appears to have been replaced, but only by restored clusters that
+   * have no backups of their own yet. Such clusters may be just test restores.
    */
   boolean isReplacedProvisionally(Cluster cluster) {
     return !active.contains(cluster)
@@ -198,10 +202,10 @@ final class Catalog {
   record Retention(Set<CatalogEntry> expired, Set<CatalogEntry> successors, boolean satisfied) {}
 
   /**
-   * Determines which backups have expired. On each active timeline, it keeps the last {@code keep}
-   * backups that match {@code counted}, and all newer backups. A backup that a restore left off the
-   * timeline therefore expires only when {@code keep} newer ones exist, which leaves time to undo a
-   * mistaken restore.
+   * Determines which backups have expired. For each active cluster, keeps the last {@code keep}
+   * backups in its history that match {@code counted}, and all newer backups. A backup whose
+   * writes were discarded by a restore therefore expires only after {@code keep} newer backups
+   * exist, which leaves time to undo a mistaken restore.
    *
    * @param counted selects the backups that count toward {@code keep}
    * @param deletable selects the backups that may expire

@@ -75,8 +75,8 @@ public record CatalogEntry(
   }
 
   /**
-   * Derives a catalog entry for a backup that has none, assuming that its cluster never lost log
-   * entries.
+   * Builds a catalog entry from the manifest of a backup that has no entry. Assumes that the
+   * backed-up cluster never rolled back any log entries.
    */
   static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
     var span = new TermHistory.Span(0, backup.term(), backup.index());

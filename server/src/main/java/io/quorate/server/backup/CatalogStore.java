@@ -20,11 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes a repository's catalog. Not thread-safe.
+ * Reads and writes the catalog, which lists the backups and restores in a repository. Not
+ * thread-safe.
  *
- * <p>Each entry is an object named {@code catalog/SEQUENCE.HASH.json}. It is written once, so no
- * conditional write is needed and it can be cached by name: reloading an unchanged catalog lists
- * two prefixes and reads nothing.
+ * <p>Each entry is an immutable object named {@code catalog/SEQUENCE.HASH.json}. No conditional
+ * writes are needed, and entries are cached by name, so reloading an unchanged catalog takes only
+ * two list requests.
  */
 final class CatalogStore {
   private static final Logger LOG = LoggerFactory.getLogger(CatalogStore.class);
@@ -50,7 +51,8 @@ final class CatalogStore {
   }
 
   Catalog load() throws IOException {
-    // An entry is written before its manifest and deleted after it, so list the manifests first.
+    // List the manifests before the catalog entries. An entry is written before its manifest and
+    // deleted after it, so this order avoids seeing a new manifest without its entry.
     Set<String> manifests =
         new HashSet<>(repository.withoutKey().list(BackupStore.MANIFESTS).keySet());
     Set<String> names = repository.withoutKey().list(PREFIX).keySet();
@@ -59,7 +61,7 @@ final class CatalogStore {
     List<CatalogEntry> entries = new ArrayList<>();
     long sequence = 0;
     String problem = "";
-    for (String name : names) { // sorted, and therefore in sequence order
+    for (String name : names) { // names sort by sequence number
       Matcher parts = NAME.matcher(name);
       if (!parts.matches()) {
         continue;

@@ -114,8 +114,8 @@ final class EncryptedRepository implements Repository {
   }
 
   /**
-   * Returns a local scratch directory. The underlying repository's scratch directory is not used,
-   * because the staged files are not encrypted yet.
+   * Returns a temporary directory on the local disk. Files in it are not encrypted yet, so they
+   * must not be staged inside the backup repository.
    */
   @Override
   public Path scratch() throws IOException {

@@ -66,7 +66,7 @@ final class FileRepository implements Repository {
           try {
             sizes.put(prefix + file.getFileName(), Files.size(file));
           } catch (NoSuchFileException e) {
-            // Another process renamed or deleted it after the listing.
+            // Another process renamed or deleted the file after the directory was listed.
           }
         }
       }

@@ -48,7 +48,7 @@ record PruneJob(
       store.requireKey(catalog);
       BackupStore.requireReadable(catalog);
       List<Listed> all = store.list(catalog);
-      if (all.isEmpty()) { // the manifests may be missing by accident, so keep the objects
+      if (all.isEmpty()) {
         return new BackupStore.Pruned(List.of(), 0, 0, List.of());
       }
       Set<CatalogEntry> restorable = entries(all, Listed::isRestorable);
@@ -115,9 +115,9 @@ record PruneJob(
   }
 
   /**
-   * Deletes unreferenced objects, including the uploads of failed backups, and returns their sizes.
-   * This is safe because the prune lock excludes running backups, and a backup that has lost its
-   * own lock cannot commit.
+   * Deletes the objects that no backup references, including the uploads of failed backups, and
+   * returns their sizes. No running backup can need them: the repository lock keeps backups from
+   * starting, and a backup whose lock has expired cannot commit.
    */
   private LongSummaryStatistics deleteObjects(List<Listed> remaining) throws IOException {
     var deleted = new LongSummaryStatistics();

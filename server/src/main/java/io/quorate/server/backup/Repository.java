@@ -46,8 +46,8 @@ public interface Repository {
   void delete(String name) throws IOException;
 
   /**
-   * Returns the underlying repository, which exposes names and contents as they are stored,
-   * including objects encrypted with other keys.
+   * Returns the underlying repository without the encryption layer. It exposes names and contents
+   * as they are stored, including objects encrypted with other keys.
    */
   default Repository withoutKey() {
     return this;

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lock object in an S3 bucket that indicates a running backup or prune.
+ * A lock on an S3 backup repository that keeps backups and prunes from running concurrently.
  *
- * <p>Each operation writes its own lock object and then checks for one of the other kind, so at
- * least one of two conflicting operations sees the other and aborts. A lock is released when its
- * object is deleted or emptied, and expires if it is not renewed.
+ * <p>Each operation writes its own lock object and then checks for conflicting ones, so at least
+ * one of two conflicting operations sees the other and aborts. A lock is released when its object
+ * is deleted or emptied, and expires if it is not renewed.
  */
 final class RepositoryLock implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(RepositoryLock.class);
@@ -30,8 +30,8 @@ final class RepositoryLock implements Closeable {
   static final Duration TTL = Duration.ofMinutes(30);
 
   /**
-   * How long the owner relies on its lock after writing it. The rest of the lock's lifetime covers
-   * requests in flight, which S3 accepts for up to 15 minutes.
+   * How long the owner considers its lock valid after writing it. This is shorter than {@link
+   * #TTL}, because S3 may accept a request up to 15 minutes after it was signed.
    */
   private static final Duration OWNER_TTL = Duration.ofMinutes(10);
 
@@ -81,8 +81,8 @@ final class RepositoryLock implements Closeable {
   }
 
   /**
-   * Throws if an operation of the other kind holds a lock. A prune also deletes lock objects that
-   * were released or have expired.
+   * Throws if a backup would overlap with a running prune, or a prune with a running backup. A
+   * prune also deletes lock objects that were released or have expired.
    */
   private void requireNoConflict(Operation operation) throws IOException {
     List<S3Repository.ListedObject> all = bucket.listObjects(PREFIX);

@@ -91,14 +91,14 @@ public final class RestoreJob {
   }
 
   /**
-   * Records a cluster created by {@link #into} in the catalog, which makes its timeline the current
-   * one. Writes nothing if the restored backup is already the latest, because the default backup to
-   * restore then stays the same until the new cluster's first backup.
+   * Records in the repository's catalog that {@link #into} created a new cluster, so that later
+   * restores default to that cluster's history. Writes nothing if the restored backup is already
+   * the latest one, because the default would not change.
    *
    * @param groupId the group ID returned by {@link #into}
-   * @return whether the current timeline changed
+   * @return whether the repository's current history (timeline) changed
    * @throws IOException if the repository is not writable; the new cluster's first backup then
-   *     records the restore
+   * records the restore
    */
   public boolean recordNewCluster(String groupId) throws IOException {
     Catalog catalog = store.catalog();
@@ -111,12 +111,13 @@ public final class RestoreJob {
   }
 
   /**
-   * Records in the catalog that the backup was restored into its own running cluster. Later backups
-   * of that cluster are then no longer on the current timeline.
+   * Records in the repository's catalog that the backup was restored into the running cluster that
+   * it came from. Backups taken after the restored one are then no longer part of the cluster's
+   * history.
    *
-   * @param epoch the epoch that the restore started
+   * @param epoch the number of the epoch that the cluster entered with the restore
    * @throws IOException if the repository is not writable; the cluster's next backup then records
-   *     the restore
+   * the restore
    */
   public void recordInPlace(long epoch) throws IOException {
     Catalog catalog = store.catalog();
@@ -189,8 +190,8 @@ public final class RestoreJob {
   }
 
   /**
-   * Downloads the backup once, and installs the new cluster's initial state in each directory while
-   * its digest is verified concurrently.
+   * Downloads the backup once and installs it in each target directory. The backup's digest is
+   * verified concurrently.
    */
   private void installAll(List<GroupDirectory> targets) throws IOException {
     Path downloaded = targets.getFirst().root().resolve("restored");
@@ -243,8 +244,8 @@ public final class RestoreJob {
   }
 
   /**
-   * Downloads and verifies one file. A file that the new cluster will discard is verified in place
-   * instead, if the repository is local.
+   * Downloads one backup file and verifies its checksum. If the repository is local and the new
+   * cluster does not need the file, verifies it without copying it.
    */
   private void read(BackupManifest.Content file, Path directory) throws IOException {
     boolean needed =

@@ -132,7 +132,10 @@ final class S3Clients {
     return client.crossRegionAccessEnabled(true).build();
   }
 
-  /** Returns the first of the variables that is not blank, or else the profile property. */
+  /**
+   * Returns the value of the first environment variable that is not blank, falling back to the
+   * property in the AWS profile.
+   */
   private Optional<Setting> setting(String property, String... variables) {
     return Stream.concat(
             Stream.of(variables)

@@ -110,7 +110,7 @@ final class S3Repository implements Repository {
     } else {
       putParts(name, content);
     }
-    Files.delete(file); // verification downloads it again, so free the space now
+    Files.delete(file); // free the local disk space early
   }
 
   /** Stores a small object. */
@@ -300,7 +300,10 @@ final class S3Repository implements Repository {
     return scratch.directory();
   }
 
-  /** Locks with a {@link RepositoryLock}, because S3 has no lock that is released by a crash. */
+  /**
+   * Acquires a {@link RepositoryLock}, which expires unless it is renewed. S3 has no lock that is
+   * released automatically when a process crashes.
+   */
   @Override
   public Closeable lock(Operation operation) throws IOException {
     RepositoryLock acquired = RepositoryLock.acquire(this, operation, System::nanoTime);
@@ -318,8 +321,8 @@ final class S3Repository implements Repository {
   }
 
   /**
-   * Makes an S3 write request, and each of its retries, fail once the repository lock may have
-   * expired.
+   * Adds a check to an S3 write request that fails the request if the repository lock may have
+   * expired. The check runs before every attempt, including retries.
    */
   private void requireLock(AwsRequestOverrideConfiguration.Builder request) {
     Runnable check =

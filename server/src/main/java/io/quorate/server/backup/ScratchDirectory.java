@@ -84,7 +84,7 @@ final class ScratchDirectory implements Closeable {
         DurableFiles.deleteTree(root);
       }
     } catch (IOException e) {
-      LOG.debug("could not delete {}", root, e); // another user's, or already being deleted
+      LOG.debug("could not delete {}", root, e); // owned by another user, or already gone
     }
   }
 

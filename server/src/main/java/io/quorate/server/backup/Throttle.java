@@ -25,8 +25,8 @@ final class Throttle {
   }
 
   /**
-   * Accounts for the given bytes, and blocks until the bytes of earlier calls could have been
-   * processed at the configured rate.
+   * Charges the given bytes against the rate limit. Blocks first if earlier calls have exceeded
+   * the limit.
    */
   void acquire(long bytes) {
     if (limiter != null) {
@@ -34,7 +34,9 @@ final class Throttle {
     }
   }
 
-  /** Returns a view of the source whose downloads count toward the limit. */
+  /**
+   * Returns a wrapper around the snapshot source that applies this rate limit to its downloads.
+   */
   CheckpointSource limit(CheckpointSource source) {
     return new CheckpointSource() {
       @Override

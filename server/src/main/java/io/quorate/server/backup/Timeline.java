@@ -6,20 +6,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The log entries that produced a state, across epochs and across restores into new clusters.
+ * The history of log entries that produced a backup's data, similar to a PostgreSQL timeline. It
+ * spans changes of primary and restores into new clusters.
  *
- * <p>A cluster never uses a term twice, so a group id, a term and an index identify a log entry. An
- * entry that is not covered by a segment was lost in a forced promotion, discarded by a restore, or
+ * <p>A cluster never uses a term twice, so a group ID, a term and an index identify a log entry.
+ * An entry that no segment covers was lost in a forced promotion, discarded by a restore, or
  * written later.
  *
- * @param segments oldest first; never empty
- * @param startSequence the catalog sequence at which the last cluster was restored from a backup; 0
- *     if it was bootstrapped empty
+ * @param segments the ranges of log entries, oldest first; never empty
+ * @param startSequence the catalog sequence number at which the last cluster was restored from a
+ * backup; 0 if that cluster started empty
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record Timeline(List<Segment> segments, long startSequence) {
   /**
-   * The log entries of one cluster whose terms are in the inclusive range, up to {@code lastIndex}.
+   * A range of one cluster's log: the entries with terms from {@code firstTerm} to {@code
+   * lastTerm} inclusive, up to {@code lastIndex}.
    */
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Segment(String groupId, long firstTerm, long lastTerm, long lastIndex) {}
@@ -31,7 +33,7 @@ public record Timeline(List<Segment> segments, long startSequence) {
     segments = List.copyOf(segments);
   }
 
-  /** Returns the timeline of a cluster that was bootstrapped empty. */
+  /** Returns the log history of a cluster that started empty rather than from a backup. */
   static Timeline of(String groupId, List<TermHistory.Span> spans) {
     return new Timeline(
         spans.stream()

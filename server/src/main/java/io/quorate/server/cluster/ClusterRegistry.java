@@ -10,7 +10,10 @@ import java.util.Map;
  * applied. All methods throw {@code RequestException} while the node is not serving data.
  */
 public interface ClusterRegistry {
-  /** Returns the node registrations, keyed by peer ID. */
+  /**
+   * Returns the registration (name, addresses and role) of each node in the cluster, keyed by peer
+   * ID.
+   */
   Map<String, RegisterNode> nodes();
 
   /**

@@ -49,7 +49,10 @@ public final class LogEntryVersions {
     negotiation.complete(null);
   }
 
-  /** Discards the negotiated version. Called when this node is no longer the leader. */
+  /**
+   * Discards the log entry format version that was negotiated with the members. Called when this
+   * node loses leadership.
+   */
   public void reset() {
     commonVersion = 1;
     if (negotiation.isDone()) {

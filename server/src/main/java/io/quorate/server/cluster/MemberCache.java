@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches the members' intended roles from the replicated registry, as of the last {@link #refresh}.
- * Thread-safe.
+ * Caches each member's intended role (voter, learner or witness) from the replicated member
+ * registry. Thread-safe.
  *
- * <p>Only {@code refresh} reads the state machine. Such a read waits for the entry that is being
- * applied, and the other methods may be called by the very thread that is applying it.
+ * <p>Only {@link #refresh} reads the state machine, because such a read blocks while a log entry
+ * is being applied. The other methods use the cached roles, so the thread that applies entries can
+ * call them safely.
  */
 public final class MemberCache {
   private static final Logger LOG = LoggerFactory.getLogger(MemberCache.class);
@@ -75,9 +76,10 @@ public final class MemberCache {
   }
 
   /**
-   * Records a member registration that this leader has proposed, so that {@link #hasData} reflects
-   * it immediately. Waiting for the registration to be applied could deadlock, because committing
-   * it may require the new member to count toward the write quorum.
+   * Records a member registration that this leader has proposed but not yet applied, so that
+   * {@link #hasData} reflects it immediately. Waiting for the registration to be applied could
+   * deadlock, because the write quorum may need the new member in order to commit that
+   * registration.
    */
   public void onRegistrationProposed(RegisterNode node) {
     if (node.intendedRole().equals("witness")) {

@@ -85,7 +85,10 @@ public record NodeProfile(
     return initialMembers.keySet().equals(Set.of(name));
   }
 
-  /** Returns whether this initial member is known only by its address. */
+  /**
+   * Returns whether the configuration lists this initial cluster member only by address, without a
+   * name.
+   */
   public boolean isNameless(String member) {
     return member.equals(initialMembers.get(member));
   }
@@ -114,8 +117,8 @@ public record NodeProfile(
   }
 
   /**
-   * Returns the identity that this node presents to other nodes. The caller must add the Raft
-   * group, if any.
+   * Returns the identity that this node presents to other nodes. The Raft group field is left
+   * unset for the caller to fill in.
    */
   public Identity identity(String nodeId, boolean rejoins) {
     return Identity.newBuilder()

@@ -16,10 +16,10 @@ public final class StateClusterRegistry implements ClusterRegistry {
   private final Supplier<StateView> views;
 
   /**
-   * Creates a registry that opens a new view for every read.
+   * Creates a member registry that reads from a fresh view of the state machine on every call.
    *
    * @param views supplies a view of the current local state, or throws {@code RequestException} if
-   *     the state is unavailable
+   * the state is unavailable
    */
   public StateClusterRegistry(Supplier<StateView> views) {
     this.views = views;

@@ -7,9 +7,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * An executor that runs each task on its own virtual thread, so tasks may block. Closing it
- * interrupts the running tasks. Later tasks are rejected with {@code UNAVAILABLE}, because peers
- * keep sending requests to a node that is shutting down.
+ * An executor that runs each task on its own virtual thread, so tasks may block. Closing the
+ * executor interrupts the running tasks. Tasks that are submitted afterward are rejected with
+ * {@code UNAVAILABLE}, an error that can be returned to the peers that still send requests during
+ * shutdown.
  */
 public final class BlockingTasks implements Executor, AutoCloseable {
   private final ExecutorService threads;

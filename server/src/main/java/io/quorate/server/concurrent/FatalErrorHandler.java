@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Halts a node when one of its threads throws an {@link Error}. Thread-safe.
  *
- * <p>Each node has one handler, and a thread belongs to the node whose handler is its uncaught
- * exception handler. {@link NodeThreads} passes the handler from the creating thread to the new
- * one, so several nodes in one JVM fail independently. See design record 039.
+ * <p>Each node has one instance, which is the uncaught exception handler of all its threads.
+ * Threads created through {@link NodeThreads} inherit the handler of the creating thread, so
+ * several nodes in one JVM fail independently. See design record 039.
  */
 public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FatalErrorHandler.class);
@@ -45,8 +45,8 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * A scope within which fatal errors on the current thread are attributed to one node. Closing it
-   * ends the attribution.
+   * A scope within which an {@link Error} on the current thread halts a particular node. Closing
+   * the scope detaches the thread from that node.
    */
   public interface Scope extends AutoCloseable {
     @Override
@@ -54,8 +54,9 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Attributes fatal errors on the calling thread, and on the threads that it creates, to this node
-   * until the returned scope is closed.
+   * Makes an {@link Error} on the calling thread halt this handler's node, until the returned
+   * scope is closed. Threads that the calling thread creates within the scope inherit this
+   * handler.
    */
   public Scope enter() {
     Thread thread = Thread.currentThread();
@@ -80,11 +81,11 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Halts the node if the given failure, which was caught or which completed a future, is an {@link
-   * Error}.
+   * Halts the node if the given failure is an {@link Error}. Use this method for failures that the
+   * uncaught exception handler does not see, because they were caught or stored in a future.
    *
-   * <p>A {@link StackOverflowError} is exempt. It fails only one operation, whose caller is
-   * notified, and a deeply nested request must not be able to stop a node.
+   * <p>A {@link StackOverflowError} does not halt the node. It fails only one operation, and a
+   * client must not be able to stop a node by sending a deeply nested request.
    */
   public void check(@Nullable Throwable failure) {
     Error error = errorIn(failure);
@@ -105,9 +106,9 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Returns the handler of the node that should halt. If this handler belongs to no node, the
-   * method falls back to the calling thread's handler and then to the JVM's default handler, which
-   * a standalone server sets to that of its only node.
+   * Returns the handler of the node that should halt after a fatal error. This is normally this
+   * handler. If it belongs to no node, the calling thread's handler is tried next, and then the
+   * JVM's default handler. A standalone server installs its node's handler as the JVM default.
    */
   @SuppressWarnings("ReferenceEquality")
   private FatalErrorHandler owner() {

@@ -7,10 +7,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates threads, schedulers and callbacks whose errors reach the {@link FatalErrorHandler} of the
- * node that owns the calling thread. Server code uses these methods instead of {@code
- * Thread.ofPlatform()} or discarding a future, except for pools that all nodes in a JVM share.
- * Thread-safe.
+ * Creates threads, schedulers and callbacks that report errors to the {@link FatalErrorHandler} of
+ * the calling thread's node. Server code must use this class instead of calling {@code
+ * Thread.ofPlatform()} or ignoring a future. The only exception is thread pools that are shared by
+ * all nodes in a JVM. Thread-safe.
  */
 public final class NodeThreads {
   private NodeThreads() {}
@@ -33,7 +33,7 @@ public final class NodeThreads {
 
   /**
    * Returns a single-threaded scheduler that reports exceptions from its tasks to the node's
-   * handler.
+   * {@link FatalErrorHandler}.
    */
   public static ScheduledThreadPoolExecutor scheduler(String name) {
     return new ScheduledThreadPoolExecutor(1, platform().name(name).factory()) {
@@ -50,17 +50,17 @@ public final class NodeThreads {
   }
 
   /**
-   * Passes an {@link Error} that completes the future to the node's {@link FatalErrorHandler}. Use
-   * it for futures whose result is otherwise ignored.
+   * Notifies the node's {@link FatalErrorHandler} if the future fails with an {@link Error}. Use
+   * this method for futures whose result is otherwise ignored.
    */
   public static void watch(CompletableFuture<?> future) {
     whenDone(future, (_, _) -> {});
   }
 
   /**
-   * Runs {@code callback} as {@link CompletableFuture#whenComplete} does. An {@link Error} that
-   * completes the future or that the callback throws is passed to the node's {@link
-   * FatalErrorHandler}.
+   * Runs {@code callback} when the future completes, like {@link CompletableFuture#whenComplete}.
+   * If the future fails with an {@link Error} or the callback throws one, the node's {@link
+   * FatalErrorHandler} is notified.
    */
   public static <T> void whenDone(
       CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> callback) {

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs all tasks that must be polled every few milliseconds on one shared thread, because on an
- * idle node waking a thread costs more than the polling itself. Tasks must not block, or they would
- * delay the others.
+ * Runs short periodic tasks every few milliseconds on one shared thread. They share a thread
+ * because, on an idle node, waking up a thread costs more CPU time than running such a task. Tasks
+ * must not block, or they would delay each other.
  */
 public final class Ticker implements AutoCloseable {
   public static final Duration TICK = Duration.ofMillis(10);
@@ -22,7 +22,8 @@ public final class Ticker implements AutoCloseable {
   private final PeriodicTask thread = new PeriodicTask("quorate-ticker", TICK, this::tick);
 
   /**
-   * A task that runs on every tick until it is closed. Closing waits for a run that is in progress.
+   * The registration of a periodic task. Closing it stops the task, and waits for the current run
+   * to finish.
    */
   public final class Registration implements AutoCloseable {
     private final PeriodicTask.Task task;

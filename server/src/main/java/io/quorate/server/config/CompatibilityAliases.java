@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Translates the setting names used in the replication guides of Nexus, Synap and Vectorizer to
- * Quorate's keys. No other class knows these aliases. An alias is accepted wherever a key is: in
- * the file, after {@code --set}, and in uppercase with the {@code QUORATE_} prefix as an
- * environment variable.
+ * Translates the setting names of three other products (Nexus, Synap and Vectorizer) to Quorate's
+ * keys, so that examples from their replication guides work unchanged. An alias is accepted
+ * wherever a key is: in the file, after {@code --set}, and as an uppercase environment variable
+ * with the {@code QUORATE_} prefix.
  */
 final class CompatibilityAliases {
   /**
@@ -74,8 +74,9 @@ final class CompatibilityAliases {
   }
 
   /**
-   * Returns the values of one source by Quorate key. Adds a problem if two names set the same key,
-   * unless both are aliases with the same value.
+   * Translates the aliases in one configuration source to Quorate keys, and returns the values by
+   * key. Reports a problem if two names set the same key, unless both are aliases with the same
+   * value.
    */
   static Map<String, RawSettingValue> resolve(
       Collection<RawSettingValue> source, List<String> problems) {

@@ -27,8 +27,8 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   }
 
   /**
-   * Returns the longest time to detect a leader failure. A Ratis follower sleeps for a random
-   * election timeout, and sleeps for another full one if the leader contacted it meanwhile.
+   * Returns the longest time to detect a leader failure. A follower checks for heartbeats only
+   * once per election timeout, so detection can take up to two timeouts.
    */
   Duration maxDetectionTime() {
     return config.raft().electionTimeoutMax().multipliedBy(2);
@@ -127,7 +127,7 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
                     requiredReplicas == 1 ? "" : "s",
                     config.replication().mode() == ReplicationMode.SEMI_SYNC
                         ? "; until the first replica has caught up, the primary accepts them alone"
-                        : ", even right after the first start");
+                        : ", even right after first startup");
     return """
     %s
                If the primary fails, writes are unavailable until it returns: no replica is promoted automatically. Replicas

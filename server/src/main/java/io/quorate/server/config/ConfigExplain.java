@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigExplain {
   /**
-   * The default write rate, 1 MiB per second, for estimating how long an outage the retained log
-   * covers.
+   * The write rate (1 MiB per second) that is assumed by default when estimating how long a node
+   * can be offline and still catch up from the log.
    */
   public static final long ASSUMED_WRITE_BYTES_PER_SECOND = 1 << 20;
 

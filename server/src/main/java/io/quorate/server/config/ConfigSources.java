@@ -6,8 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sources of a node's settings other than its data directory: the file, the environment and the
- * flags. All instances are equal, so that sources do not affect the equality of configurations.
+ * The configuration file, environment variables and flags from which a node's settings are loaded.
+ * All instances compare as equal, so that two configurations with the same values are equal
+ * regardless of their sources.
  */
 public final class ConfigSources {
   private final @Nullable Path file;

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Checks the constraints between settings. A constraint is skipped if one of its settings could not
- * be resolved, because that error is already reported.
+ * Checks constraints that involve several settings. A constraint is skipped if one of its settings
+ * is missing or invalid, because that error has already been reported.
  */
 final class ConfigValidator {
   private final ResolvedSettings settings;
@@ -124,7 +124,7 @@ final class ConfigValidator {
         String role = print(REPLICATION_ROLE);
         if (!hasPrimaryAddress) {
           addProblem(
-              PRIMARY_ADDRESS, "a %s needs the address of its primary, host:port".formatted(role));
+              PRIMARY_ADDRESS, "a %s needs the address of its primary as host:port".formatted(role));
         }
         if (!get(MEMBERS).isEmpty()) {
           addProblem(

@@ -16,7 +16,10 @@ import java.util.Optional;
 record DataDirectoryInfo(Path path) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** Returns the node name recorded at the first start, or empty if it is missing or unreadable. */
+  /**
+   * Returns the node name that was stored at first startup, or empty if the name is missing or
+   * unreadable.
+   */
   Optional<String> nodeName() {
     Path file = path.resolve("node.json");
     if (!Files.exists(file)) {
@@ -26,7 +29,7 @@ record DataDirectoryInfo(Path path) {
       return Optional.of(JSON.readTree(file.toFile()).path("name").asText())
           .filter(name -> !name.isEmpty());
     } catch (IOException e) {
-      return Optional.empty(); // reported later, during startup
+      return Optional.empty(); // startup reports the error later
     }
   }
 
@@ -42,7 +45,7 @@ record DataDirectoryInfo(Path path) {
     StringBuilder yaml =
         new StringBuilder("# Saved for the next start by POST /replication/configure\n");
     for (Map.Entry<String, RawSettingValue> setting : settings.entrySet()) {
-      // A JSON string is a YAML string.
+      // JSON string syntax is also valid YAML, so the JSON writer can quote the value.
       String value = JSON.writeValueAsString(setting.getValue().text());
       yaml.append(setting.getKey()).append(": ").append(value).append('\n');
     }

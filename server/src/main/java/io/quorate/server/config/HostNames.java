@@ -18,8 +18,8 @@ final class HostNames {
   private static final String WILDCARD = "0.0.0.0";
 
   /**
-   * An address reserved for documentation, used only to find the local address of the default
-   * route.
+   * An IP address reserved for documentation (RFC 5737). Looking up the route to it reveals the
+   * local address of the default route.
    */
   private static final Address ROUTE_PROBE_ADDRESS = new Address("192.0.2.1", 9);
 
@@ -36,9 +36,9 @@ final class HostNames {
   }
 
   /**
-   * Returns the host to advertise for a node that listens on {@code host}. For a wildcard, this is
-   * the local address of the route to {@code primary}, or else of the default route. May resolve
-   * the primary's name through DNS, but sends no packets to the primary.
+   * Returns the host to advertise for a node that listens on {@code host}. If {@code host} is a
+   * wildcard, returns the local address used to reach {@code primary}, falling back to that of the
+   * default route. May perform a DNS lookup, but sends no packets to the primary.
    */
   static String advertisedHost(String host, Optional<Address> primary) {
     return isWildcard(host)

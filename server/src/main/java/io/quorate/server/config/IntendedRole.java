@@ -2,7 +2,10 @@ package io.quorate.server.config;
 
 import java.util.Locale;
 
-/** The role that a node is configured to take in its group once it has caught up. */
+/**
+ * The role that a node is configured to take in the cluster once it has caught up with the
+ * leader's log.
+ */
 public enum IntendedRole {
   VOTER,
   LEARNER,

@@ -99,7 +99,10 @@ public record NodeConfig(
       Duration reconnectDelay,
       long logSize,
       Duration corruptCheckInterval) {
-    /** Returns whether the node uses primary-replica mode with a primary that is not elected. */
+    /**
+     * Returns whether the node uses primary-replica mode with a manually appointed primary rather
+     * than an elected one.
+     */
     public boolean hasPrimary() {
       return mode != ReplicationMode.CONSENSUS && !autoFailover && role != ReplicationRole.WITNESS;
     }
@@ -154,9 +157,10 @@ public record NodeConfig(
   public record Proposals(int maxQueueOperations, long maxQueueBytes) {}
 
   /**
-   * This node's share of load-balanced reads, and the limits on scan cursors.
+   * The read settings: this node's share of load-balanced reads, and the limits on scan cursors.
    *
-   * @param weight the relative share of reads; 0 directs clients to other nodes
+   * @param weight the node's share of reads relative to other nodes; 0 directs clients to other
+   * nodes
    */
   public record Reads(int weight, int maxCursors, Duration cursorTimeout) {}
 
@@ -236,8 +240,8 @@ public record NodeConfig(
   }
 
   /**
-   * Returns whether the node listens for other machines but advertises a loopback address, which
-   * they cannot use.
+   * Returns whether the node accepts connections from other machines but advertises a loopback
+   * address, which those machines cannot reach.
    */
   public boolean advertisesUnreachableAddress() {
     return !isLocal() && HostNames.isLoopback(advertiseHost);

@@ -48,8 +48,9 @@ public final class RenamedSettings {
   }
 
   /**
-   * Replaces the former keys among the values of one source with the current keys. Adds a warning
-   * for each, or a problem if the source gives the current key a different value.
+   * Replaces the old names of renamed settings with their current names in one configuration
+   * source. Adds a warning for each old name, or an error if the old and new names are set to
+   * different values.
    */
   static void translate(
       Map<String, RawSettingValue> values, List<String> warnings, List<String> problems) {

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 
 /**
  * Implements {@code POST /replication/configure}, which saves replication settings in the data
- * directory for the next start. Each call replaces the previously saved settings. They take
- * precedence over the configuration file, but not over environment variables or flags. Thread-safe.
+ * directory, to take effect at the next startup. Each call replaces the previously saved settings.
+ * Saved settings take precedence over the configuration file, but not over environment variables
+ * or flags. Thread-safe.
  */
 public final class ReplicationConfigurator {
   private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");

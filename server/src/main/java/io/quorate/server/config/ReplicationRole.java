@@ -1,8 +1,8 @@
 package io.quorate.server.config;
 
 /**
- * The role of a node that starts with an empty data directory. On later starts the stored data
- * determines the role, so a restart never creates a second primary.
+ * The role that a node takes when it starts with an empty data directory. After that, the stored
+ * data determines the role, so a restart never creates a second primary.
  */
 public enum ReplicationRole {
   /** No role is set; {@code members} and {@code node.role} determine the node's role. */

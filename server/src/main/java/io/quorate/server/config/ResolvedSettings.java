@@ -12,7 +12,8 @@ import java.util.Set;
  * modified afterward.
  */
 final class ResolvedSettings {
-  // Keyed by name, because bootstrapping a record's generated hashCode adds 7 ms to startup.
+  // The map is keyed by name rather than by Setting, because the first call to a record's
+  // generated hashCode method adds 7 ms to startup.
   private final Map<String, Object> values = new HashMap<>();
   private final Map<String, SettingSource> sources = new HashMap<>();
   private final Set<String> explicit = new HashSet<>();
@@ -37,7 +38,10 @@ final class ResolvedSettings {
     sources.put(key.name(), source);
   }
 
-  /** Records that the operator has set the key, as opposed to a default or a preset. */
+  /**
+   * Records that the operator set this key explicitly, so its value does not come from a default
+   * or a preset.
+   */
   void markExplicit(Setting<?> key) {
     explicit.add(key.name());
   }
@@ -50,7 +54,7 @@ final class ResolvedSettings {
     return values.containsKey(key.name());
   }
 
-  @SuppressWarnings("unchecked") // put() is the only writer and pairs the types
+  @SuppressWarnings("unchecked") // put() guarantees that the type matches
   <T> T get(Setting<T> key) {
     return (T)
         Objects.requireNonNull(values.get(key.name()), () -> key.name() + " is not resolved yet");

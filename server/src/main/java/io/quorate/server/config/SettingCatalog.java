@@ -24,7 +24,7 @@ final class SettingCatalog {
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
 
-  // ---- identity and addresses ----
+  // Node identity and network addresses.
 
   static final Setting<String> CLUSTER =
       constant(
@@ -176,7 +176,7 @@ final class SettingCatalog {
               + " cluster. A node that is not listed joins the listed members; if the list is"
               + " empty, the node waits for `quorate node add`.");
 
-  // ---- replication ----
+  // Replication settings.
 
   static final Setting<ReplicationMode> REPLICATION_MODE =
       byRole(
@@ -267,7 +267,7 @@ final class SettingCatalog {
           "How often all data on the members' disks is compared, as by `quorate scrub`. 0s disables"
               + " scheduled scrubs.");
 
-  // ---- Raft ----
+  // Raft settings.
 
   static final Setting<Preset> PRESET =
       constant(
@@ -345,7 +345,8 @@ final class SettingCatalog {
       preset(
           "raft.log_segment_size",
           bytes(4 * MIB, 128 * MIB), // LogVerifier loads whole segments
-          // Cached segments must be freed by young-generation GC: a full GC can cause an election.
+          // Keep segments small enough for a young-generation GC to free them. A full GC pauses
+          // the node and can trigger an election.
           4 * MIB,
           64 * MIB,
           4 * MIB,
@@ -368,7 +369,7 @@ final class SettingCatalog {
           "The age after which retained log entries may be purged, even if the log is below"
               + " raft.log_retention_bytes.");
 
-  // ---- state ----
+  // RocksDB storage settings.
 
   static final Setting<Long> MEMTABLE =
       preset(
@@ -413,7 +414,7 @@ final class SettingCatalog {
           "The time after which applied writes are flushed to disk, even if state.flush_bytes has"
               + " not been reached.");
 
-  // ---- limits ----
+  // Request and queue limits.
 
   static final Setting<Integer> VALUE_BYTES =
       constant(
@@ -463,7 +464,7 @@ final class SettingCatalog {
           seconds(60),
           "How long a scan cursor keeps its snapshot after its last page was read.");
 
-  // ---- snapshots, disk, housekeeping ----
+  // Snapshot, disk and maintenance settings.
 
   static final Setting<Long> SNAPSHOT_RATE =
       constant(
@@ -666,8 +667,9 @@ final class SettingCatalog {
   }
 
   /**
-   * Returns the stored node name, or derives one from the address at the first start. The name
-   * survives address changes because other members identify the node by it.
+   * Returns the node name stored in the data directory, or derives one from the node's address at
+   * first startup. The name is kept when the address changes, because other members identify the
+   * node by name.
    */
   private static String nodeName(ResolvedSettings settings) {
     return new DataDirectoryInfo(settings.get(NODE_DATA_DIR))

@@ -47,9 +47,9 @@ final class SettingResolver {
   }
 
   /**
-   * Reads settings from the environment: from the {@code QUORATE_} variables if {@code prefixed} is
-   * true, and otherwise from aliases without that prefix, which may be intended for another
-   * product.
+   * Reads settings from environment variables. If {@code prefixed} is true, reads the {@code
+   * QUORATE_} variables. Otherwise, reads the unprefixed aliases, which may have been set for
+   * another product.
    */
   private Map<String, RawSettingValue> environment(ConfigSources sources, boolean prefixed) {
     Map<String, String> variables = new HashMap<>(sources.environment());
@@ -57,7 +57,10 @@ final class SettingResolver {
     return byKey(EnvironmentSettings.read(variables, problems));
   }
 
-  /** Returns the values of one source by key, with aliases and former names translated. */
+  /**
+   * Returns the values of one configuration source by key, after translating aliases and old
+   * setting names to current keys.
+   */
   private Map<String, RawSettingValue> byKey(Collection<RawSettingValue> source) {
     Map<String, RawSettingValue> values =
         new LinkedHashMap<>(CompatibilityAliases.resolve(source, problems));
@@ -112,14 +115,14 @@ final class SettingResolver {
     SettingCatalog.ALL
         .subList(0, SettingCatalog.ALL.indexOf(SettingCatalog.NODE_DATA_DIR) + 1)
         .forEach(key -> resolve(key, settings));
-    problems.subList(before, problems.size()).clear(); // the full pass reports them
+    problems.subList(before, problems.size()).clear(); // reported when all settings are resolved
     return settings;
   }
 
   /**
-   * Adds the settings saved at run time as a source of values. The data directory is fixed at its
-   * current value, because its default name is derived from a port that the saved settings may
-   * change.
+   * Adds the settings saved in the data directory as a configuration source. The data directory's
+   * path is pinned first, because the default path contains a port number that the saved settings
+   * may change.
    */
   private void addSavedSettings(ResolvedSettings others, List<RawSettingValue> settings) {
     if (!settings.isEmpty()) {
@@ -200,7 +203,7 @@ final class SettingResolver {
                   .formatted(key.name(), key.environmentName(), key.name()));
       case DefaultValue.ByPreset<T> _,
           DefaultValue.ByRole<T> _,
-          DefaultValue.Derived<T> _ -> {} // a dependency is already reported
+          DefaultValue.Derived<T> _ -> {} // its input setting was already reported
     }
   }
 }

@@ -39,10 +39,10 @@ public record TuningConstants(
   /** The maximum number of log entries that have been submitted but not yet applied. */
   public static final int ENTRIES_IN_FLIGHT = 2;
 
-  /** The number of bytes of a checkpoint file that are sent in one message. */
+  /** The size of the chunks in which snapshot files are sent, in bytes. */
   public static final int TRANSFER_CHUNK_BYTES = (int) MIB;
 
-  /** The memory budget that all checkpoint transfers of a node share. */
+  /** The memory budget shared by all snapshot transfers of a node, in bytes. */
   public static final long TRANSFER_MEMORY_BYTES = 16 * MIB;
 
   public static TuningConstants of(Preset preset) {

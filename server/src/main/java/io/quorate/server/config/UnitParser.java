@@ -43,7 +43,7 @@ final class UnitParser {
     return Duration.ofMillis(Math.multiplyExact(Long.parseLong(matcher.group(1)), millis));
   }
 
-  /** Formats a size in the largest unit that gives an integer. */
+  /** Formats a size in the largest unit that divides it evenly. */
   static String print(long bytes) {
     String[] units = {"B", "KiB", "MiB", "GiB", "TiB"};
     int unit = 0;
@@ -55,7 +55,7 @@ final class UnitParser {
     return value + units[unit];
   }
 
-  /** Formats a duration in the largest unit that gives an integer. */
+  /** Formats a duration in the largest unit that divides it evenly. */
   static String print(Duration duration) {
     long millis = duration.toMillis();
     if (millis == 0 || millis % 1_000 != 0) {

@@ -10,7 +10,10 @@ final class UnknownSettings {
 
   private UnknownSettings() {}
 
-  /** Returns text to append to the error message, or an empty string if there is no advice. */
+  /**
+   * Returns a hint to append to an "unknown setting" error, such as the closest known name, or an
+   * empty string if there is no hint.
+   */
   static String advice(String name, Collection<String> known) {
     if (TLS.matcher(name).find()) {
       return "; TLS is not supported yet";

@@ -54,15 +54,16 @@ final class YamlFile {
   }
 
   /**
-   * Returns an exception for an unreadable file. No other problems are reported with it, because
-   * every setting in the file would appear to be missing.
+   * Returns the exception for an unreadable configuration file. It reports only this problem,
+   * because every setting in the file would otherwise be reported as missing.
    */
   private static ConfigException unreadable(Path path, String reason) {
     return new ConfigException(List.of(path + ": " + reason));
   }
 
   private static String syntaxError(JacksonException e) {
-    // Jackson's location is that of the last valid token; SnakeYAML knows where the error is.
+    // Prefer SnakeYAML's error position, because Jackson reports only the position of the last
+    // valid token.
     if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
       String problem = yaml.getProblem();
       return "line %d: %s"

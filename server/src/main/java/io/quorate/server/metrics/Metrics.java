@@ -51,9 +51,10 @@ public final class Metrics implements AutoCloseable {
   public static final String RATIS_MEMBER = "ratis_member";
 
   /**
-   * The registries of the nodes in this process, by Raft peer ID. Ratis loads its metrics
-   * implementation through the service loader, which uses this map to find the node. Micrometer's
-   * global registry is not used, because it belongs to the embedding application.
+   * The meter registries of the nodes in this process, by Raft peer ID. Apache Ratis instantiates
+   * our metrics adapter through {@code ServiceLoader}, so the adapter needs this static map to
+   * find its node's registry. Micrometer's global registry is not used, because it belongs to the
+   * application that embeds Quorate.
    */
   private static final Map<String, MeterRegistry> NODES = new ConcurrentHashMap<>();
 
@@ -73,8 +74,8 @@ public final class Metrics implements AutoCloseable {
   private final Collection<Object> sources = new ConcurrentLinkedQueue<>();
 
   /**
-   * Creates a registry with the process and JVM meters, and makes it available to Ratis for this
-   * peer.
+   * Creates a node's meter registry with the process and JVM meters. The Raft library, Apache
+   * Ratis, publishes its metrics for this node in the same registry.
    *
    * @param peerId this node's Raft peer ID
    */
@@ -107,11 +108,11 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Returns the registry for the meters of a Ratis member.
+   * Returns the registry in which Apache Ratis should publish the metrics of a Raft member.
    *
-   * @param member the Ratis member name, {@code peerId@group}
-   * @return the registry, or empty if the member does not belong to a node, as during a failover
-   *     warm-up
+   * @param member the name that Ratis gives the member, in the form {@code peerId@group}
+   * @return the registry, or empty if the member does not belong to a node, such as a temporary
+   * member that exists only to warm up the JVM's failover code
    */
   public static Optional<MeterRegistry> ofMember(String member) {
     return Optional.ofNullable(NODES.get(member.replaceFirst("@.*", "")));
@@ -239,9 +240,11 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Registers the gauges for acknowledged writes that would be lost if this node's disk failed.
+   * Registers the gauges for writes that this leader has acknowledged but not yet replicated.
+   * These writes would be lost if this node's disk failed.
    *
-   * @param writes supplies those writes, or empty if there are none or this node is not the leader
+   * @param writes supplies the unreplicated writes, or empty if there are none or this node is not
+   * the leader
    */
   public void unreplicatedWrites(Supplier<Optional<UnreplicatedWrites>> writes) {
     gauge(
@@ -319,8 +322,8 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Registers the gauge for the number of open read views, which are held by scans and by reads in
-   * progress.
+   * Registers the gauge for the number of open database snapshots, which are held by scans and by
+   * reads in progress.
    */
   public void openViews(IntSupplier open) {
     gauge(
@@ -329,7 +332,10 @@ public final class Metrics implements AutoCloseable {
         open::getAsInt);
   }
 
-  /** Registers the counters for checkpoint transfers since the process started. */
+  /**
+   * Registers the counters for the state snapshots that this node has sent and received since the
+   * process started.
+   */
   public void snapshots(
       LongSupplier bytesSent, LongSupplier bytesReceived, LongSupplier completed) {
     counter("quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
@@ -337,7 +343,9 @@ public final class Metrics implements AutoCloseable {
     counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
   }
 
-  /** Registers the backup schedule's meters, unless the node has no schedule. */
+  /**
+   * Registers the meters for scheduled backups. Does nothing if the node has no backup schedule.
+   */
   public void backups(Supplier<Optional<BackupStatus>> schedule) {
     if (schedule.get().isEmpty()) {
       return;
@@ -410,8 +418,8 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Replaces the gauge's rows with one row for each replica, omitting replicas whose value is
-   * unknown.
+   * Updates a gauge so that it has one time series per replica. Replicas whose value is unknown
+   * are omitted.
    */
   private static void fill(
       MultiGauge gauge,

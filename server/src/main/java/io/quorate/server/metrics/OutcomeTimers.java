@@ -44,16 +44,20 @@ final class OutcomeTimers {
     return time(start, result);
   }
 
-  /** Times a request that started when {@link System#nanoTime} was {@code start}. */
+  /**
+   * Records the latency of a request when its future completes. {@code start} is the value of
+   * {@link System#nanoTime} at the start of the request.
+   */
   <R> CompletableFuture<R> time(long start, CompletableFuture<R> result) {
     return time(start, result, reply -> ErrorCode.ERROR_CODE_UNSPECIFIED);
   }
 
   /**
-   * Times a request whose reply may contain a rejection.
+   * Records the latency of a request whose future can complete normally with a reply that contains
+   * an error.
    *
    * @param rejectionCode returns the error code in a reply, or {@code ERROR_CODE_UNSPECIFIED} if
-   *     the request succeeded
+   * the request succeeded
    */
   <R> CompletableFuture<R> time(
       long start, CompletableFuture<R> result, Function<R, ErrorCode> rejectionCode) {

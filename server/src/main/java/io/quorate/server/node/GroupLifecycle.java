@@ -20,9 +20,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens and closes the replication group that this node serves. The group is opened at startup, and
- * is reopened for a later epoch that it cannot enter while running. The gRPC and HTTP ports stay
- * open in the meantime and report what the node is waiting for.
+ * Opens and closes the Raft group that this node serves. The group is opened at startup, and is
+ * reopened after a promotion if it cannot switch to the new primary while running. The gRPC and
+ * HTTP ports stay open in the meantime and report what the node is waiting for.
  */
 final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoCloseable {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
@@ -70,7 +70,9 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
 
   @Override
   public void enter(GroupSpec spec) throws IOException {
-    // A promotion can call this on a shared thread, but the group's threads belong to this node.
+    // A promotion can call this method on a thread that several nodes in the JVM share. Enter this
+    // node's error scope, so that fatal errors on the threads started here are attributed to this
+    // node.
     try (var _ = fatalErrors.enter()) {
       open(spec);
     }
@@ -117,7 +119,8 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     if (service != null) {
       service.close();
     }
-    // Closing the group completes its in-flight requests, which lets the KV streams close.
+    // Closing the Raft group completes its in-flight requests, which lets the clients' gRPC
+    // streams close.
     groups.close(group.spec().groupId());
   }
 

@@ -173,8 +173,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Opens the ports, discovers the group and starts serving. Blocks until this node is a running
-   * member.
+   * Opens the network ports, discovers the cluster and starts serving. Blocks until this node is a
+   * running member of the cluster.
    *
    * @throws StartupException if the node cannot start; see {@link Bootstrap#run}
    */
@@ -195,7 +195,10 @@ public final class Node implements AutoCloseable {
     resources.add(() -> grpc.stop(Duration.ofMillis(100)));
   }
 
-  /** Runs the second step of {@link #start}: discovers the group, opens it and starts serving. */
+  /**
+   * Runs the second step of {@link #start}: discovers the cluster, opens the local Raft group and
+   * starts serving requests.
+   */
   public void serve() throws IOException, InterruptedException {
     try (var _ = fatalErrors.enter()) {
       joinAndServe();
@@ -250,8 +253,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Opens the group in the latest epoch. If this node has stopped accepting entries for a
-   * promotion, blocks until that promotion is over.
+   * Opens the Raft group in the latest epoch (the tenure of a primary). If this node is taking
+   * part in an unfinished promotion, blocks until that promotion is over.
    */
   private void openGroup(RatisHost ratis) throws IOException, InterruptedException {
     NodeContext context =
@@ -272,8 +275,8 @@ public final class Node implements AutoCloseable {
             this::retire);
     GroupLifecycle lifecycle =
         new GroupLifecycle(context, groups, grpc, http, nodes, errors, kvDecorator, admin);
-    // Close the epoch watcher after the groups, because its thread may be blocked waiting for a
-    // group to open.
+    // Close the watcher that follows promotions only after the Raft groups are closed, because its
+    // thread may be blocked waiting for a group to open.
     CloseableStack watcherResources = resources.add(new CloseableStack());
     resources.add(groups);
     resources.add(lifecycle);
@@ -297,8 +300,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Returns the role that this node advertises to peers. Once the node belongs to a group, its data
-   * directory decides whether it is a witness, regardless of the configuration.
+   * Returns the role that this node advertises to peers. Once the node has joined a cluster, its
+   * data directory determines whether it is a witness, regardless of the configuration.
    */
   private static IntendedRole intendedRole(NodeConfig config, DataDirectory directory)
       throws IOException {
@@ -313,7 +316,10 @@ public final class Node implements AutoCloseable {
         : witness ? IntendedRole.VOTER : configured;
   }
 
-  /** Halts the node until an operator clears the halt. Returns the reason as it was recorded. */
+  /**
+   * Stops serving requests and records the halt on disk, so that it lasts until an operator clears
+   * it. Returns the recorded reason.
+   */
   private String haltPersistently(String cause) {
     String reason = directory.markHalted(cause);
     LOG.error("this node has stopped serving: {}", reason);

@@ -38,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the administrative requests that concern this node itself and must work while its group is
- * closed: promotions, resyncs, rolled-back writes and replication settings. Thread-safe.
+ * Serves the administrative requests that must work even while this node's Raft group is closed.
+ * These requests promote a node, resync this node's data, or access rolled-back writes and
+ * replication settings. Thread-safe.
  */
 final class NodeAdmin {
   private static final Logger LOG = LoggerFactory.getLogger(NodeAdmin.class);
@@ -79,11 +80,13 @@ final class NodeAdmin {
   }
 
   /**
-   * Starts serving promotion requests and tries to open the group in the latest epoch.
+   * Starts serving promotion requests and tries to open the Raft group under the most recently
+   * promoted primary.
    *
-   * @param halt halts this node persistently with the given cause, and returns the recorded reason
+   * @param halt a function that persistently halts this node with the given cause and returns the
+   * recorded reason
    * @return the running watcher, which retries if the group could not be opened and follows later
-   *     epochs; the caller must close it
+   * promotions; the caller must close it
    */
   EpochWatcher enterLatestEpoch(
       PromotionParticipant participant,
@@ -122,7 +125,10 @@ final class NodeAdmin {
         serving::isFinished);
   }
 
-  /** Creates the gRPC Cluster service, which passes all other requests to the supplied API. */
+  /**
+   * Creates the gRPC Cluster service. Requests that this class does not handle itself are passed
+   * to {@code api}.
+   */
   ClusterService clusterService(Supplier<ClusterApi> api, StatusMapper errors) {
     return new ClusterService(
         api,
@@ -139,8 +145,8 @@ final class NodeAdmin {
     }
     PromotionReply reply = promotions.promote(request);
     if (!request.getMode().isEmpty()) {
-      // After a change of replication mode, the leader is ready before all the replicas that the
-      // new mode requires have entered the new epoch, so wait for them too.
+      // After a change of replication mode, the leader can be ready before the replicas that the
+      // new mode requires have started to follow it. Wait for those replicas too.
       BlockingWaits.until(
           () ->
               serving

@@ -38,8 +38,8 @@ final class ResyncTask implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How long a downloaded backup is kept after the last resync request before it is deleted as
-   * unused.
+   * How long a backup that was downloaded for a restore is kept if the restore does not proceed.
+   * The time is counted from the client's last request.
    */
   private static final Duration UNUSED_BACKUP_TTL = Duration.ofHours(1);
 
@@ -51,7 +51,10 @@ final class ResyncTask implements AutoCloseable {
   /** The time of the last resync request, including progress queries. */
   private volatile long lastRequestNanos;
 
-  /** The request that started the current or most recent copy. */
+  /**
+   * The request that started the current or most recent download of data, from the leader or from
+   * a backup.
+   */
   @GuardedBy("this")
   private ResyncRequest currentRequest = ResyncRequest.getDefaultInstance();
 
@@ -70,8 +73,8 @@ final class ResyncTask implements AutoCloseable {
   }
 
   /**
-   * Starts or discards a copy if the request says so, and returns the current progress.
-   * Thread-safe.
+   * Handles a resync request, which may start a download of replacement data, discard one, or only
+   * ask for progress. Returns the current progress. Thread-safe.
    */
   synchronized ResyncReply handle(ResyncRequest request, PromotionAcceptor acceptor) {
     lastRequestNanos = System.nanoTime();
@@ -105,7 +108,10 @@ final class ResyncTask implements AutoCloseable {
         : state;
   }
 
-  /** A copy operation that returns a message describing its result. */
+  /**
+   * A download of replacement data for this node, which returns a message that describes the
+   * result.
+   */
   private interface CopyOperation {
     String run() throws IOException, InterruptedException;
   }
@@ -147,8 +153,8 @@ final class ResyncTask implements AutoCloseable {
   }
 
   /**
-   * Deletes the downloaded backup once it has gone unused for too long. The client that requested
-   * it may have been killed.
+   * Deletes a backup that was downloaded for a restore if the restore does not start in time, for
+   * example because the client that requested it was killed.
    */
   private void discardUnused(String groupId) {
     try {

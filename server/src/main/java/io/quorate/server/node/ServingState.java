@@ -55,8 +55,9 @@ final class ServingState implements NodeHealth {
   }
 
   /**
-   * Makes the status show the epoch watcher's latest failure, instead of the bootstrap's, as the
-   * reason why no group is open.
+   * Sets the component that opens the Raft group after bootstrap and after each promotion. From
+   * now on, the node's status reports that component's latest failure as the reason why the group
+   * is not open.
    */
   void track(EpochWatcher watcher) {
     startupObstacle = watcher::failureReason;
@@ -83,7 +84,10 @@ final class ServingState implements NodeHealth {
     return stopping || retiredReason != null;
   }
 
-  /** Returns the open group, even if this node has retired or halted. */
+  /**
+   * Returns this node's open Raft group, even if the node has permanently stopped serving or has
+   * halted on a fatal error.
+   */
   Optional<Group> group() {
     return group.get();
   }
@@ -101,7 +105,10 @@ final class ServingState implements NodeHealth {
     return retiredReason == null ? open() : Optional.empty();
   }
 
-  /** Returns a description of what the node is waiting for while {@link #member} is empty. */
+  /**
+   * Returns a description of what this node is waiting for before it can become a running member
+   * of the cluster.
+   */
   String waitingFor() {
     return Stream.of(retiredReason, startupObstacle.get())
         .filter(cause -> cause != null && !cause.isEmpty())
@@ -203,9 +210,9 @@ final class ServingState implements NodeHealth {
   }
 
   /**
-   * Returns what the backup scheduler needs to know about this node: the source of its data, and
-   * its rank among the nodes that may create the next backup. Returns empty if the node is not
-   * ready or is a witness.
+   * Returns the information that the backup scheduler needs to decide whether this node should
+   * create the next backup: the source of its data, and its rank among the eligible nodes. Returns
+   * empty if the node is not ready or is a witness.
    */
   Optional<BackupScheduler.NodeState> backupTurn() {
     return member()

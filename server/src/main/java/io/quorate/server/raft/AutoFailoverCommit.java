@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The policy of async, semi-sync and sync mode with automatic failover, in which the members elect
- * their leader. The mode is constant for the life of this object, because a group with elections is
- * reopened for each epoch.
+ * The commit policy for the async, semi-sync and sync replication modes with automatic failover,
+ * in which the members elect their leader. The replication mode never changes during the life of
+ * this object, because a mode change starts a new epoch, which reopens the Raft group.
  */
 public final class AutoFailoverCommit implements CommitPolicy, SyncQuorum {
   /**
@@ -28,8 +28,9 @@ public final class AutoFailoverCommit implements CommitPolicy, SyncQuorum {
   private final Peers peers;
 
   /**
-   * Whether the sync quorum is temporarily lowered, because the epoch started with a forced
-   * promotion and too few members have rejoined since then.
+   * Whether sync mode temporarily requires fewer copies of each write than configured. This is the
+   * case after an operator has forced a promotion, until enough members have rejoined the new
+   * primary.
    */
   private volatile boolean reduced;
 

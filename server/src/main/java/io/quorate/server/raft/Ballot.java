@@ -1,8 +1,9 @@
 package io.quorate.server.raft;
 
 /**
- * Identifies a promotion attempt and the epoch that it starts. A member that has promised a ballot
- * rejects all lower ballots, as in Paxos.
+ * Identifies one attempt to promote a node to primary, and the epoch (the new primary's tenure)
+ * that the attempt starts. A member that has promised a ballot rejects all lower ballots, as in
+ * Paxos.
  *
  * @param epoch the number of the new epoch, starting at 1
  * @param id a random UUID string, so that two attempts never share a ballot

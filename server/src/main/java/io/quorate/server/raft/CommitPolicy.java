@@ -28,8 +28,8 @@ import java.util.Optional;
  */
 public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, AutoFailoverCommit {
   /**
-   * Returns whether the group has an appointed primary rather than an elected leader. On the
-   * primary, this is true even before the log records it.
+   * Returns whether the cluster has an appointed primary rather than an elected leader. The
+   * primary itself returns true even before its appointment has been written to the Raft log.
    */
   default boolean hasPrimary() {
     return false;
@@ -44,8 +44,8 @@ public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, Auto
   }
 
   /**
-   * Returns how many members of the in-sync set, including the primary, store an entry before it is
-   * applied, or 0 if no in-sync set is in effect.
+   * Returns how many members of the in-sync set, including the primary, must store an entry before
+   * the entry is applied. Returns 0 if the cluster has no in-sync set.
    */
   default int writeQuorum() {
     return 0;
@@ -56,7 +56,10 @@ public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, Auto
     return writeQuorum() == 0;
   }
 
-  /** Returns the quorum that an elected leader's writes need in addition to the majority. */
+  /**
+   * Returns the additional quorum that a write must reach in sync mode with automatic failover, on
+   * top of the Raft majority.
+   */
   default SyncQuorum syncQuorum() {
     return SyncQuorum.NONE;
   }
@@ -80,8 +83,9 @@ public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, Auto
   }
 
   /**
-   * Returns why the primary cannot commit any entry now, including membership changes. Returns
-   * empty if it can, or if the leader is elected.
+   * Returns the reason why the primary currently cannot commit any log entry, not even a
+   * membership change. Returns empty if the primary can commit, or if the cluster elects its
+   * leader instead of having a primary.
    */
   default Optional<String> primaryBlockedReason() {
     return Optional.empty();

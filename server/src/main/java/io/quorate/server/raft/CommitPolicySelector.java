@@ -4,9 +4,10 @@ import io.quorate.server.config.NodeConfig;
 import java.util.function.Supplier;
 
 /**
- * Derives the {@link CommitPolicy} of a group from its log, its epoch and this node's
- * configuration, in that order of precedence. The policies are created once, because one is
- * selected for every write. Thread-safe; never blocks.
+ * Selects the {@link CommitPolicy} for the replication mode that is in effect. The mode is taken
+ * from the Raft log, the current epoch's metadata or this node's configuration, in that order of
+ * precedence. The policy objects are created once and reused, because the selection runs for every
+ * write. Thread-safe; never blocks.
  */
 public final class CommitPolicySelector implements Supplier<CommitPolicy> {
   private final PrimaryCommit primary;
@@ -32,8 +33,8 @@ public final class CommitPolicySelector implements Supplier<CommitPolicy> {
     if (hasAutoFailover) {
       return autoFailover;
     }
-    // A new primary is recorded in the log only once all members support that entry type. Until
-    // then, this node's configuration determines the policy.
+    // The log entry that names the primary is written only once all members run a version that
+    // supports it. Until then, this node's configuration determines the policy.
     return configuredWithPrimary && primary.isLocalPrimary() ? primary : MajorityCommit.INSTANCE;
   }
 }

@@ -28,7 +28,10 @@ public interface Consensus {
     return origin().groupId();
   }
 
-  /** Returns the current epoch number. Epochs start at 1, and each promotion starts a new one. */
+  /**
+   * Returns the number of the current epoch (the tenure of a primary). Numbering starts at 1, and
+   * each promotion of a node to primary starts a new epoch.
+   */
   default long epoch() {
     return origin().epoch();
   }
@@ -123,11 +126,12 @@ public interface Consensus {
   CompletableFuture<CommittedEntry> propose(Entry entry);
 
   /**
-   * Appends an entry that may be acknowledged before it commits. Otherwise behaves like {@link
-   * #propose(Entry)}.
+   * Appends an entry that may be acknowledged to the client before it commits. Otherwise behaves
+   * like {@link #propose(Entry)}.
    *
-   * @param onDisk a callback that runs once this node has fsynced the entry in the entry's term and
-   *     {@link #acknowledgedIndex} covers it; it may never run, and must not block
+   * @param onDisk a callback that runs once this node has fsynced the entry and {@link
+   * #acknowledgedIndex} includes it. The callback is skipped if the leader term changes first, and
+   * must not block.
    */
   default CompletableFuture<CommittedEntry> propose(Entry entry, Consumer<TermIndex> onDisk) {
     return propose(entry);

@@ -7,9 +7,10 @@ import io.quorate.server.config.ReplicationRole;
 import java.util.Optional;
 
 /**
- * The replication mode that this node enforces while it is the leader. If the epoch records a mode,
- * no configuration overrides it (design 038). In other epochs the leader's configuration decides,
- * unless the node was started as a replica, as a witness or without a mode.
+ * The replication mode that this node enforces while it is the leader. A mode stored in the
+ * metadata of the current epoch (the tenure of a primary) overrides every node's configuration
+ * (design 038). If none is stored, the leader uses its own configured mode, unless it was
+ * configured as a replica, as a witness or without a mode.
  *
  * @param name the name of the mode: consensus, async, semi-sync or sync
  * @param syncQuorum the number of replicas that a write waits for in sync mode
@@ -34,8 +35,8 @@ public record EffectiveMode(String name, int syncQuorum) {
   }
 
   /**
-   * Returns the mode of a cluster that elects its leader, which is the mode that the epoch started
-   * with.
+   * Returns the replication mode of a cluster that elects its leader. Such a cluster keeps the
+   * mode that was chosen at the start of the current epoch.
    */
   public static EffectiveMode elected(NodeConfig.Replication config, GroupSpec epoch) {
     return of(config, epoch, Optional.ofNullable(epoch.lineage()).map(EpochHistory::founding));

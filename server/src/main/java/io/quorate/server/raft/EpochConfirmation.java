@@ -16,14 +16,15 @@ public final class EpochConfirmation {
   private EpochConfirmation() {}
 
   /**
-   * Returns what the primary is waiting for, or empty if its epoch is confirmed.
+   * Returns a message that names the replicas whose confirmation a restarted primary still needs,
+   * or empty if the primary may serve requests.
    *
-   * <p>The replicas that have not confirmed must be too few for a lossless promotion. At least one
-   * replica must confirm even if no promotion can be lossless, as in async mode.
+   * <p>The primary waits until the replicas that have not confirmed are too few to have promoted
+   * another node without data loss. At least one replica must always confirm, even in async mode,
+   * where no promotion is guaranteed to be lossless.
    *
    * @param self the primary's peer id
-   * @param inDoubt the in-sync sets of this epoch that may be in effect; empty if leaders are
-   *     elected
+   * @param inDoubt the in-sync sets that may currently be in effect; empty if leaders are elected
    * @param confirmed the members that have accepted this primary's appends since its restart
    */
   public static Optional<String> waitingFor(

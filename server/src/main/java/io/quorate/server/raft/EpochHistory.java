@@ -16,21 +16,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Describes how an epoch other than the first one started, and which epochs it descends from.
+ * Describes how an epoch (the tenure of a primary) started, and which earlier epochs its log
+ * descends from. A cluster's first epoch has no such record.
  *
  * <p>This record is stored in {@code node.json}. A new field must be optional there and omitted
  * while it has its default, so that this version and the previous one can read each other's files.
  *
  * @param id a UUID string that distinguishes epochs with the same number, which two forced
- *     promotions can produce
+ * promotions can produce
  * @param ancestors all earlier epochs, in the order in which they were superseded
- * @param founding the epoch's initial members and write quorum, valid until its log changes them;
- *     the primary of this set started the epoch
+ * @param founding the epoch's initial primary, members and write quorum, which apply until a log
+ * entry changes them
  * @param before the in-sync sets that may have been in effect when the epoch started, oldest first
  * @param restored whether the epoch started from a backup rather than from its first primary's log
- * @param modeRecorded whether the mode in {@code founding} overrides every node's configuration;
- *     false if the epoch started before all members were known to apply entry version 7 (design
- *     038)
+ * @param modeRecorded whether the replication mode in {@code founding} overrides every node's
+ * configuration; false if the epoch started before all members were known to support log entry
+ * format 7 (design 038)
  */
 public record EpochHistory(
     String id,
@@ -57,7 +58,10 @@ public record EpochHistory(
       boolean forced,
       @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
           boolean restored) {
-    /** Creates an ancestor that did not start from a backup. */
+    /**
+     * Creates the record of an earlier epoch that started from its primary's log, not from a
+     * restored backup.
+     */
     public Ancestor(String id, long epoch, long lastTerm, long lastIndex, boolean forced) {
       this(id, epoch, lastTerm, lastIndex, forced, false);
     }
@@ -73,7 +77,10 @@ public record EpochHistory(
     before = List.copyOf(before);
   }
 
-  /** Creates the history of an epoch that starts from its first primary's log. */
+  /**
+   * Creates the history of an epoch that starts from the log of the newly promoted primary, not
+   * from a restored backup.
+   */
   public EpochHistory(
       String id, List<Ancestor> ancestors, ReplicaSet founding, List<ReplicaSet> before) {
     this(id, ancestors, founding, before, false, false);
@@ -121,9 +128,9 @@ public record EpochHistory(
   }
 
   /**
-   * Returns the ancestors of a new epoch that starts right after the entry {@code end} and discards
-   * all later entries. The entry may belong to a branch that the cluster abandoned when it rolled
-   * back to an even earlier entry.
+   * Returns the list of earlier epochs for a new epoch that rolls the cluster back to the log
+   * entry {@code end}. That entry need not be in the current log: a previous rollback to an even
+   * earlier entry may have discarded it.
    *
    * @param last the current epoch
    * @return the ancestors, or empty if no epoch of this cluster ever contained the entry
@@ -139,14 +146,15 @@ public record EpochHistory(
         .findFirst()
         .map(
             abandoned -> {
-              // The target entry is in an epoch that an earlier rollback abandoned. The current
-              // epoch shares entries with that branch of the history only up to the point where
-              // the two diverged.
+              // The entry to roll back to belongs to an epoch that an earlier rollback discarded.
+              // The current log shares entries with that epoch only up to the point where the two
+              // diverged.
               var ancestors =
                   new ArrayList<>(
                       ancestorsThrough(last, history.minEndSince(abandoned.id).orElseThrow()));
-              // Reorder the list so that the abandoned epoch comes last. Its own ancestors move
-              // with it and keep their end positions.
+              // Ancestors are ordered oldest first, so move the discarded epoch that is now being
+              // resumed to the end of the list. The epochs that it descends from move with it and
+              // keep their end positions.
               Collections.rotate(ancestors, -1 - ancestors.indexOf(abandoned));
               ancestors.removeLast();
               ancestors.add(
@@ -190,9 +198,9 @@ public record EpochHistory(
     if (otherHistory == null) {
       return direct;
     }
-    // A restore can resume an epoch that was abandoned earlier. In that case, an ancestor common
-    // to both histories may give a later shared position than looking up the earlier epoch
-    // directly.
+    // Restoring a backup can resume an epoch that a rollback had discarded. The two logs may then
+    // share more entries than a direct lookup of the earlier epoch shows, so also check the
+    // ancestors that both have in common.
     Stream<TermIndex> shared =
         otherHistory.ancestors.stream()
             .filter(theirAncestor -> minEndSince(theirAncestor.id).isPresent())
@@ -206,8 +214,9 @@ public record EpochHistory(
   }
 
   /**
-   * Returns the lowest end position of the given ancestor and all later ancestors, or empty if the
-   * epoch is not an ancestor.
+   * Returns the last log position of the given earlier epoch that survived all later promotions.
+   * This is the minimum of the end positions of that epoch and of all later ancestors. Returns
+   * empty if the epoch is not an ancestor of this one.
    */
   private Optional<TermIndex> minEndSince(String epochId) {
     return ancestors.stream()
@@ -252,10 +261,10 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether this history and a member's history have diverged so that an operator must
-   * choose between them. This is the case if each has entries that the other lacks and one of them
-   * includes a forced promotion. Without a forced promotion, an epoch that its successor does not
-   * know never took effect.
+   * Returns whether the cluster's log and a member's log have diverged so that an operator must
+   * choose which one to keep. This is the case if each log has entries that the other lacks, and
+   * one of them went through a forced promotion. Without a forced promotion there is no conflict,
+   * because an epoch that is unknown to its successor never took effect.
    *
    * @param end the last position in the member's log
    */
@@ -278,10 +287,10 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether this history can replace the other one without an operator's decision. This is
-   * the case if, after the two diverged, this history continued in a higher epoch through a
-   * lossless promotion. The other history's later epochs then never took effect, or the members in
-   * that promotion would have known about them.
+   * Returns whether this sequence of epochs can replace a diverged one without an operator's
+   * decision. This is the case if, after the two diverged, a lossless promotion continued this
+   * sequence in a higher epoch. The diverged epochs of {@code other} cannot have taken effect,
+   * because the members that took part in that promotion would otherwise have known about them.
    */
   public boolean supersedes(EpochHistory other) {
     Ancestor first =

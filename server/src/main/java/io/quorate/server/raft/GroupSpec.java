@@ -32,7 +32,10 @@ public record GroupSpec(
     peers = List.copyOf(peers);
   }
 
-  /** Creates a group in its first epoch. */
+  /**
+   * Creates the specification of a Raft group in which no promotion has taken place yet, so that
+   * it has no epoch history.
+   */
   public GroupSpec(String groupId, long epoch, List<Member> peers) {
     this(groupId, epoch, peers, null);
   }
@@ -80,8 +83,9 @@ public record GroupSpec(
   }
 
   /**
-   * Returns whether this epoch started with an elected leader. Always false in the first epoch,
-   * whose mode must be read from the log.
+   * Returns whether the current epoch's metadata says that the members elect their leader. The
+   * cluster's first epoch has no such metadata, so the result is then false and the caller must
+   * read the replication mode from the log.
    */
   @JsonIgnore
   public boolean isElected() {
@@ -97,9 +101,9 @@ public record GroupSpec(
   }
 
   /**
-   * Returns the Raft term just before this epoch's first term. Each epoch has its own range of
-   * terms. Even two epochs with the same number have different ranges, except with a probability of
-   * one in a million.
+   * Returns the Raft term just before the first term of this epoch (the tenure of a primary). Each
+   * epoch is assigned its own range of Raft terms. Even if two competing promotions produce the
+   * same epoch number, the chance that they get the same range is one in a million.
    */
   public long termBefore() {
     return lineage == null
@@ -108,7 +112,10 @@ public record GroupSpec(
             + Math.floorMod(lineage.id().hashCode(), RANGES_PER_EPOCH) * TERMS_PER_RANGE;
   }
 
-  /** Returns whether the term lies in this epoch's range of terms. */
+  /**
+   * Returns whether the Raft term belongs to this epoch. Each epoch (the tenure of a primary) is
+   * assigned its own range of terms.
+   */
   public boolean hasTerm(long term) {
     return lineage == null
         ? TermHistory.epochOf(term) == 1

@@ -117,9 +117,9 @@ public final class LeaderHistory {
   }
 
   /**
-   * Returns the start of the period to check for stalls that could explain why this node lost
-   * leadership in the given term. The period starts {@code before} earlier than the observed loss
-   * of leadership, but not before the node was elected.
+   * Returns the start of the time window in which to look for stalls that could explain why this
+   * node lost leadership in the given term. The window covers the duration {@code before} that
+   * precedes the loss of leadership, but never starts before the node was elected.
    */
   public long stallWindowStartNanos(long term, Duration before) {
     long ended = endNanos(term);

@@ -20,8 +20,8 @@ public record PeerAddress(String id, String name, String grpc, String raft, Stri
 
   /**
    * Returns whether the two peers have the same name or gRPC address, in which case only one of
-   * them can be a member. Addresses are compared too because a primary without enough replicas may
-   * not have registered a peer's name yet.
+   * them can be a member. Comparing names is not enough: a name is registered through a log entry,
+   * which a primary cannot commit while it lacks replicas.
    */
   public boolean conflictsWith(PeerAddress other) {
     return name.equals(other.name) || grpc.equals(other.grpc);

@@ -33,7 +33,10 @@ public final class PrimaryCommit implements CommitPolicy {
     return replicator.replicas().isPresent() || (epoch.lineage() != null && !epoch.isElected());
   }
 
-  /** Returns whether this node is the primary: the only voter, in an epoch without elections. */
+  /**
+   * Returns whether this node is the primary, which means that it is the only Raft voter and
+   * automatic failover is off.
+   */
   public boolean isLocalPrimary() {
     Membership membership = replicator.membership();
     return !replicator.origin().isElected()
@@ -63,10 +66,13 @@ public final class PrimaryCommit implements CommitPolicy {
     return config.forwardWrites() || replicator.replicas().isEmpty();
   }
 
-  /** Returns the mode that this node enforces as the primary, given the in-sync set in effect. */
+  /**
+   * Returns the replication mode that this node enforces as the primary, given the current in-sync
+   * set.
+   */
   public EffectiveMode mode(Optional<ReplicaSet> current) {
-    // Until the first entry of a new epoch takes effect, the in-sync set in the state machine is
-    // still that of the previous epoch.
+    // Right after a promotion, the state machine still has the previous primary's in-sync set,
+    // until the new primary's first log entry takes effect.
     return EffectiveMode.of(
         config,
         replicator.origin(),

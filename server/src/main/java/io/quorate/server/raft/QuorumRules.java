@@ -37,15 +37,15 @@ final class QuorumRules {
   record Configuration(int primary, long members, int writeQuorum, boolean forced) {}
 
   /**
-   * A configuration as it appears in a log.
+   * A configuration (members and write quorum) as it appears in a log.
    *
-   * @param followed whether a later entry of the same epoch exists, which proves that the
-   *     configuration took effect
+   * @param followed whether the same primary appended another entry after it. That proves that the
+   * configuration took effect, because a primary appends nothing until then.
    */
   record LoggedConfiguration(Configuration configuration, boolean followed) {}
 
   /**
-   * Describes how an epoch started.
+   * Describes the promotion that started an epoch (the tenure of a primary).
    *
    * @param forced whether an operator accepted data loss
    * @param dropped the ids of the epochs that the operator chose to discard
@@ -61,18 +61,18 @@ final class QuorumRules {
   // ---- Promotion quorums ----
 
   /**
-   * Returns whether the sealed members (those that have stopped accepting entries for a promotion)
-   * are sufficient to start the next epoch. They are if no entry below the high watermark can be
-   * lost and no competing promotion can succeed.
+   * Returns whether the members in {@code sealed}, which have stopped accepting entries from the
+   * old primary, are enough to promote a new primary. They are enough if no entry below the high
+   * watermark can be lost and no competing promotion can succeed.
    */
   static boolean isPromotionQuorum(Configuration config, long sealed) {
     return intersectsWriteQuorums(config, sealed) && hasMajorityOfVotes(config, sealed);
   }
 
   /**
-   * Returns whether at least one sealed member (one that has stopped accepting entries for a
-   * promotion) has every entry that reached the write quorum. This is the case if the primary is
-   * sealed, or if the sealed members intersect every possible write quorum.
+   * Returns whether every entry that reached the write quorum is stored on at least one of the
+   * members that take part in a promotion ({@code sealed}). This is the case if the old primary
+   * takes part, or if these members intersect every possible write quorum.
    */
   static boolean intersectsWriteQuorums(Configuration config, long sealed) {
     int replicas = Long.bitCount(config.members) - 1;
@@ -111,10 +111,12 @@ final class QuorumRules {
   }
 
   /**
-   * Returns whether the configuration at the end of the primary's log is in effect. Until it is,
-   * the primary appends no further entries.
+   * Returns whether the membership or write quorum change at the end of the primary's log is in
+   * effect. A change is in effect once so many nodes have stored it that any promotion would learn
+   * of it. Until then, the primary appends no further entries.
    *
-   * @param before the result of {@link #inDoubt} for the log without this configuration
+   * @param before the earlier configurations that may still be in effect, as returned by {@link
+   * #inDoubt}
    * @param fsynced the nodes that have persisted the configuration
    */
   static boolean isInEffect(Configuration last, List<Configuration> before, long fsynced) {
@@ -203,8 +205,9 @@ final class QuorumRules {
   }
 
   /**
-   * Returns whether an operator must choose between two histories: each has an epoch that the other
-   * lacks, and at least one of those epochs started with a forced promotion.
+   * Returns whether two logs have diverged so that an operator must choose which one to keep. This
+   * is the case if each contains an epoch (the tenure of a primary) that the other lacks, and at
+   * least one of those epochs started with a forced promotion.
    */
   static boolean isConflict(List<TermStart> mine, List<TermStart> theirs) {
     int common = commonPrefixLength(mine, theirs);
@@ -226,8 +229,8 @@ final class QuorumRules {
   }
 
   /**
-   * Returns the epochs that start after the common prefix, except those that the other history
-   * explicitly discarded.
+   * Returns the epochs that one log contains after the point where it diverged from another.
+   * Epochs that an operator explicitly discarded in the other log are omitted.
    */
   private static List<EpochStart> epochsAfter(
       List<TermStart> history, int common, List<TermStart> other) {

@@ -47,13 +47,13 @@ public final class Quorums {
   }
 
   /**
-   * Returns whether a new in-sync set is in effect, which means that no promotion can succeed
-   * without knowing of it.
+   * Returns whether a new in-sync set is in effect. It is in effect once so many members have
+   * stored it that any successful promotion would learn of it.
    *
    * <p>A change that drops unreachable members ({@link ReplicaSet#forced}) must reach the write
-   * quorum of the remaining members. Such a change is then also in effect if all remaining members
-   * have stored it, because its proposer ensures that the dropped members cannot complete a
-   * promotion on their own.
+   * quorum of the remaining members. Such a change is also considered in effect once all remaining
+   * members have stored it. This is safe because the primary proposes it only if the dropped
+   * members cannot complete a promotion on their own.
    *
    * @param current the in-sync set in effect until then, or null if there is none
    * @param persistedOn the members that have persisted the entry with the new set
@@ -102,11 +102,12 @@ public final class Quorums {
   }
 
   /**
-   * Returns whether a new epoch may start with an election. This requires that every quorum that
-   * could complete a promotion without knowing of the epoch intersects every majority of its
-   * voters, which always holds if a single member is added or removed (Raft dissertation §4.1).
-   * Otherwise an epoch with a fixed primary must come first; that epoch takes effect once enough
-   * members know of it ({@link #isInEffect}).
+   * Returns whether the cluster can switch directly to a new epoch in which the given voters elect
+   * their leader. This is safe if every majority of those voters overlaps every set of members
+   * that could complete a competing promotion. That always holds if a single member is added or
+   * removed (Raft dissertation §4.1). If it does not hold, the cluster must first go through an
+   * epoch with a fixed primary, which takes effect once enough members know of it ({@link
+   * #isInEffect}).
    *
    * @param inDoubt the in-sync sets that may be in effect, as for {@link #canStartEpoch}
    */
@@ -159,15 +160,17 @@ public final class Quorums {
     List<ReplicaSet> sets = new ArrayList<>();
     if (group.lineage() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
       if (lacksInheritedEntries(group.lineage(), end)) {
-        // Include the in-sync sets of earlier epochs too. The new epoch's write quorum does not
-        // show which members have the entries that were acknowledged in those epochs.
+        // Also include the in-sync sets of earlier primaries. Entries that those primaries
+        // acknowledged were replicated under their write quorums, so the current write quorum does
+        // not tell which members have them.
         long since = TermHistory.epochOf(applied.term());
         logged.stream().filter(set -> set.epoch() >= since).forEach(sets::add);
       }
       if (!group.lineage().founding().forced()) {
         sets.addAll(group.lineage().before());
       }
-      // Treat the epoch's initial in-sync set as if it were the epoch's first log entry.
+      // The in-sync set chosen at promotion is stored outside the log. Treat it as if it were the
+      // new primary's first log entry.
       sets.add(group.lineage().founding());
     }
     logged.stream().filter(set -> set.epoch() == group.epoch()).forEach(sets::add);
@@ -181,8 +184,8 @@ public final class Quorums {
   }
 
   /**
-   * Returns whether a log that ends at {@code end} may lack entries that the epoch inherited from
-   * its first primary.
+   * Returns whether a log that ends at {@code end} may lack some of the entries that the new
+   * primary already had when it was promoted.
    */
   private static boolean lacksInheritedEntries(EpochHistory history, TermIndex end) {
     TermIndex start = history.startPosition();
@@ -197,9 +200,9 @@ public final class Quorums {
    */
   private static final class NodeNumbers {
     /**
-     * The placeholder for the primary's node number in a group that elects its leader. The quorum
-     * rules assume that a primary has every committed entry. In such a group, that cannot be
-     * assumed of any one member.
+     * The value used as the primary's node number when the cluster elects its leader. The quorum
+     * rules assume that the primary has every committed entry. With elections, no single member is
+     * guaranteed to have them all, so no member is treated as the primary.
      */
     private static final int NO_PRIMARY = -1;
 

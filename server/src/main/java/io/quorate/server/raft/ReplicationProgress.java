@@ -9,8 +9,8 @@ import java.util.Optional;
  */
 public interface ReplicationProgress {
   /**
-   * Returns the log index of the configuration in effect. On a ready leader, that entry belongs to
-   * the leader's own term.
+   * Returns the log index of the current Raft membership configuration. On a leader that is ready
+   * to serve requests, that log entry belongs to the current term.
    */
   long configurationIndex();
 

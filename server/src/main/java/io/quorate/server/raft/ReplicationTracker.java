@@ -98,8 +98,8 @@ public final class ReplicationTracker {
   }
 
   /**
-   * Wakes all log appenders so that they check whether they have an update to send to their
-   * followers.
+   * Wakes the leader's replication threads (one per follower), so that each checks whether it has
+   * an update to send.
    */
   public void wakeAppenders() {
     List<Member> all;

@@ -3,7 +3,10 @@ package io.quorate.server.raft;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The complete interface to a Raft group, for components that monitor or change its membership. */
+/**
+ * Combines all operations on a Raft group: proposing entries, reading replication progress and
+ * changing the membership. It is used by the components that monitor or change the membership.
+ */
 public interface Replicator extends Consensus, ReplicationProgress, MembershipControl {
   /**
    * How long a peer may go without responding before it is considered unresponsive. The minimum

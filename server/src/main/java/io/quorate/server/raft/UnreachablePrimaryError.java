@@ -42,8 +42,8 @@ public final class UnreachablePrimaryError {
   }
 
   /**
-   * Returns advice for a caller that failed to reach the leader, or empty if the leader is not a
-   * fixed primary.
+   * Returns instructions for the operator, to be included in the error when the primary cannot be
+   * reached. Returns empty if the leader is not a fixed primary.
    */
   public static Optional<String> advice(Consensus replica) {
     Membership members = replica.membership();

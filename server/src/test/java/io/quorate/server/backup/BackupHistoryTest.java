@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs random sequences of backups, restores and prunes against real storage and a real repository,
- * and compares the repository with a model in which a timeline is simply a list of backups.
+ * Runs random sequences of backups, restores and prunes against a real repository, and compares
+ * the result with a simple model. The model represents each cluster's history (its timeline) as a
+ * list of backups.
  */
 class BackupHistoryTest {
   private static final int HISTORIES = Boolean.getBoolean("quorate.full") ? 40 : 2;
@@ -49,7 +50,9 @@ class BackupHistoryTest {
     }
   }
 
-  /** A backup in the model, with the ids of the backups that preceded it on its timeline. */
+  /**
+   * A backup in the test's model, with the IDs of the earlier backups in the same cluster history.
+   */
   private record ModelBackup(
       BackupManifest backup, int key, boolean scheduled, List<String> ancestors) {
     String id() {
@@ -109,8 +112,9 @@ class BackupHistoryTest {
     }
 
     /**
-     * Restores a random backup in place. If the restore is not recorded in the catalog, it looks to
-     * the repository like a forced promotion or a recovery.
+     * Restores a random backup into the running cluster. If {@code recorded} is false, the restore
+     * is not written to the repository's catalog, which simulates other ways of losing log
+     * entries, such as a forced promotion.
      */
     private void restoreInPlace(boolean recorded) throws Exception {
       List<ModelBackup> candidates = existing.stream().filter(this::isOfThisCluster).toList();
@@ -129,8 +133,8 @@ class BackupHistoryTest {
     }
 
     /**
-     * Restores a random backup into a new cluster. A restore from a read-only repository is not
-     * recorded in the catalog.
+     * Restores a random backup into a new cluster. If {@code recorded} is false, the restore is
+     * not written to the repository's catalog, as happens with a read-only repository.
      */
     private void restoreIntoNewCluster(boolean recorded) throws Exception {
       ModelBackup chosen = existing.get(random.nextInt(existing.size()));
@@ -180,8 +184,8 @@ class BackupHistoryTest {
     }
 
     /**
-     * Checks the result of a prune against the model, in which a backup expires once {@code keep}
-     * later backups on the timeline are restorable.
+     * Checks that a prune deleted the expected backups. A backup expires once the cluster's
+     * history has {@code keep} newer restorable backups.
      */
     private void checkPruned(
         BackupStore.Pruned pruned, int keep, Predicate<ModelBackup> scope, boolean unreadable) {

@@ -111,7 +111,7 @@ class BackupStoreTest {
     BackupManifest backup = backup().backup();
     String group = new RestoreJob(backups, backup).into(List.of(config("n1"), config("n2")));
     backups.verify(backup);
-    DurableFiles.deleteTree(repositoryDir); // the nodes must not depend on it
+    DurableFiles.deleteTree(repositoryDir);
     for (String name : List.of("n1", "n2")) {
       try (var directory =
           DataDirectory.open(temp.resolve("restored").resolve(name), "quorate", name)) {
@@ -202,7 +202,9 @@ class BackupStoreTest {
     }
   }
 
-  /** Every file passes its checksum, but the manifest's digest or index is wrong. */
+  /**
+   * Every file has a valid checksum, but the manifest records the wrong state digest or log index.
+   */
   @Test
   void doesNotRestoreAStateThatDiffersFromItsManifest() throws Exception {
     BackupManifest backup = backup().backup();
@@ -297,8 +299,8 @@ class BackupStoreTest {
   }
 
   /**
-   * A cluster that was recreated after data loss starts with empty backups, which must not replace
-   * the backups of the original cluster.
+   * A cluster that is recreated after data loss is empty at first. Its backups must not cause
+   * those of the original cluster to be pruned.
    */
   @Test
   void backupsOfAnotherClusterDoNotReplaceExistingOnes() throws Exception {
@@ -561,7 +563,9 @@ class BackupStoreTest {
     }
   }
 
-  /** Some S3 servers drop an object as soon as another upload to its name begins. */
+  /**
+   * Some S3 servers delete an existing object as soon as a new upload with the same name begins.
+   */
   @Test
   void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
     backup();

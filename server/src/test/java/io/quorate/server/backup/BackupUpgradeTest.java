@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Opens repositories that were written before the catalog existed: "plain" with backups at indexes
- * 1 and 2, and "encrypted" with one backup whose key is 64 times "a".
+ * Tests backup repositories written by an older release, which kept no catalog of backups. The
+ * fixture "plain" has backups at log indexes 1 and 2. The fixture "encrypted" has one backup,
+ * whose key is the letter "a" repeated 64 times.
  */
 class BackupUpgradeTest {
   @TempDir Path temp;

@@ -46,7 +46,10 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 
-/** Injects server faults into an S3 repository. {@code S3BackupIT} uses real servers. */
+/**
+ * Tests the S3 repository against a fake server that injects faults. {@code S3BackupIT} tests it
+ * against real servers.
+ */
 @Tag("integration")
 class S3RepositoryTest {
   private static final AwsCredentialsProvider KEYS =
@@ -56,10 +59,16 @@ class S3RepositoryTest {
   /** The parts of the multipart upload in progress, by part number. */
   private final Map<Integer, byte[]> parts = new ConcurrentSkipListMap<>();
 
-  /** Simulates a slow network: how long the server takes to receive one part's worth of bytes. */
+  /**
+   * How long the fake server takes to receive one part of an upload, which simulates a slow
+   * network.
+   */
   private volatile Duration partDelay = Duration.ZERO;
 
-  /** Whether the response to the completion of a multipart upload is replaced with an error. */
+  /**
+   * Whether the fake server returns an error after it has successfully completed a multipart
+   * upload.
+   */
   private volatile boolean losesCompletion;
 
   private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
@@ -369,7 +378,10 @@ class S3RepositoryTest {
     }
   }
 
-  /** The new backup of n2 shares files with its previous backup, which the prune would delete. */
+  /**
+   * A running backup of node n2 reuses files from that node's previous backup. A concurrent prune
+   * must not delete those files.
+   */
   @Test
   void aPruneDoesNotDeleteFilesOfARunningBackup() throws Exception {
     try (var n2 = new SourceNode(temp.resolve("n2"));

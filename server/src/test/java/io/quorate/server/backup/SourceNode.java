@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A test node that accepts writes, serves checkpoints, and records its state digest at every index.
+ * A fake node for backup tests. It accepts writes, serves snapshots, and records the digest of its
+ * data at every log index.
  */
 final class SourceNode implements CheckpointSource, AutoCloseable {
   static final String GROUP = "11111111-2222-3333-4444-555555555555";
@@ -37,8 +38,8 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
   private final CheckpointServer checkpoints;
 
   /**
-   * The number of checkpoint files that can still be read before a crash of the backup process is
-   * simulated.
+   * The number of snapshot files that the backup may still read before this node simulates a crash
+   * of the backup process.
    */
   final AtomicInteger filesLeft = new AtomicInteger(Integer.MAX_VALUE);
 
@@ -50,14 +51,17 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
     this(directory, options, GROUP, 7);
   }
 
-  /** Opens the state in {@code directory/state} as a member that writes entries of this term. */
+  /**
+   * Opens the data in {@code directory/state}. New log entries are written with the given Raft
+   * term.
+   */
   SourceNode(Path directory, String groupId, long term) throws IOException {
     this(directory, StoreOptions.SMALL, groupId, term);
   }
 
   /**
-   * Returns a node that continues from a backup in a later epoch, without recording the restore in
-   * the repository.
+   * Returns a node restored from a backup, running in the given epoch (the tenure of a primary).
+   * The restore is not recorded in the repository.
    */
   static SourceNode inEpoch(long epoch, Path directory, BackupStore backups, BackupManifest backup)
       throws IOException {

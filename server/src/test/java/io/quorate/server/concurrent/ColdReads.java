@@ -14,7 +14,10 @@ import java.util.concurrent.CountDownLatch;
 public final class ColdReads {
   private final List<Thread> threads = new ArrayList<>();
 
-  /** Starts one blocking thread per CPU, and returns once all carrier threads are occupied. */
+  /**
+   * Starts one virtual thread per CPU that blocks in native code, and returns once these threads
+   * occupy all carrier threads.
+   */
   @SuppressWarnings("restricted")
   public ColdReads() throws InterruptedException {
     var linker = Linker.nativeLinker();

@@ -85,7 +85,7 @@ class ConfigExplainTest {
         "semi-sync | once the primary and 1 replica have it on disk. With fewer replicas"
             + " reachable, writes are rejected; until the first replica has caught up",
         "sync | once the primary and 1 replica have it on disk. With fewer replicas"
-            + " reachable, writes are rejected, even right after the first start.",
+            + " reachable, writes are rejected, even right after first startup.",
       })
   void explainsAPrimaryFailureInEachMode(String mode, String expected) {
     String text =

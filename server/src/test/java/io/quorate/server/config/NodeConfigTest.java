@@ -241,7 +241,7 @@ class NodeConfigTest {
   @ParameterizedTest
   @EnumSource(Preset.class)
   void everyPresetCanReadTheLargestLogEntry(Preset preset) {
-    int largestEntryBytes = 2 << 20; // configurable before 0.2.0
+    int largestEntryBytes = 2 << 20; // the limit was configurable before 0.2.0
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
     assertTrue(
         largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));

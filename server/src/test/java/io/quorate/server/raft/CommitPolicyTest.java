@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests the policy that node a selects in each replication mode. */
+/** Tests which commit policy a node selects in each replication mode. */
 class CommitPolicyTest {
   private final FakeReplicator raft = new FakeReplicator("a");
 
@@ -69,7 +69,10 @@ class CommitPolicyTest {
     assertEquals(Optional.empty(), policy.primaryBlockedReason());
   }
 
-  /** Primary a was promoted while its replicas b and c were unavailable. */
+  /**
+   * In this scenario, node "a" was promoted to primary while its replicas "b" and "c" were
+   * unavailable.
+   */
   @Test
   void reportsWhyWritesBlockWhenAReplacementDiesBeforeStoringTheLargerQuorum() {
     raft.members(List.of(peer("a")), List.of(peer("b"), peer("c2", "c"))).lead(2);

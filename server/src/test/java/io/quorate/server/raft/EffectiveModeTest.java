@@ -11,7 +11,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a node that is configured for sync mode in an epoch that started in async mode. */
+/**
+ * Tests which replication mode a node enforces when its configuration says sync but the cluster
+ * last recorded async.
+ */
 class EffectiveModeTest {
   @TempDir private Path directory;
 

@@ -55,15 +55,16 @@ class EpochHistoryTest {
     assertTrue(history(3, first, forced).mayHaveCommitted(discarded));
     var restored = new Ancestor("second", 2, SECOND, 200, false, true);
     assertTrue(history(3, first, restored).mayHaveCommitted(discarded));
-    // The second epoch kept entry 100, and the third epoch rolled back to entry 50.
+    // The second primary kept the log up to entry 100, and the third primary rolled it back to
+    // entry 50.
     var rolledBack = history(3, first, new Ancestor("second", 2, 3, 50, false));
     assertTrue(rolledBack.mayHaveCommitted(new TermIndex(3, 100)));
     assertFalse(rolledBack.mayHaveCommitted(discarded));
   }
 
   /**
-   * The third epoch was started by a primary that had received only some of the entries inherited
-   * by the second epoch, so the remaining entries are discarded.
+   * The third primary had replicated only part of the log that the second primary started with.
+   * Its promotion therefore discards the rest of that log.
    */
   @Test
   void excludesEntriesThatALaterEpochDiscarded() {
@@ -86,8 +87,9 @@ class EpochHistoryTest {
   }
 
   /**
-   * A forced promotion started epoch 3 without knowing about epoch 2, which had acknowledged
-   * writes. The two histories therefore conflict.
+   * A forced promotion started epoch 3 (an epoch is the tenure of a primary) on a node that did
+   * not know about epoch 2. Writes were acknowledged in epoch 2, so the logs of the two epochs
+   * conflict.
    */
   @Test
   void conflictsWithAnEpochThatAForcedPromotionSkipped() {
@@ -106,8 +108,8 @@ class EpochHistoryTest {
   }
 
   /**
-   * A member conflicts with a history if the member's log continues from a forced promotion that is
-   * missing from that history.
+   * A member's log conflicts with the cluster's if it contains entries from a forced promotion
+   * that the cluster does not know about.
    */
   @Test
   void conflictsWithAnyLogThatContainsAnUnknownForcedEpoch() {
@@ -173,10 +175,6 @@ class EpochHistoryTest {
     assertEquals(at(3, 100), fifth.forkPoint(fourth));
   }
 
-  /**
-   * The first primary of the fourth epoch had entered the third epoch but still had a longer log
-   * from the second.
-   */
   @Test
   void resumingABranchKeepsTheSharedPrefix() {
     Ancestor first = new Ancestor("first", 1, 3, 100, false);

@@ -242,7 +242,7 @@ final class EpochModel {
     out.accept(successor);
   }
 
-  // ---- Steps of a coordinator, which may crash after any of them ----
+  // ---- Steps of a promotion coordinator, which may crash after any of them ----
 
   private void seal(ModelState state, int b, Consumer<ModelState> out) {
     Epoch epoch = state.epochs[b];
@@ -395,8 +395,8 @@ final class EpochModel {
   }
 
   /**
-   * Checks that the operator can resolve a conflict by choosing any member's history, and that the
-   * other members can then rejoin it.
+   * Checks that when logs have diverged, the operator can choose to keep any member's log, and the
+   * other members can then rejoin the cluster.
    */
   private void checkResolvable(ModelState state) {
     List<ModelLog> all = Arrays.stream(state.nodes).map(Node::log).toList();

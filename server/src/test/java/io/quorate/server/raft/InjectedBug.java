@@ -4,21 +4,25 @@ import static io.quorate.server.raft.ModelScenario.ONE;
 import static io.quorate.server.raft.ModelScenario.TWO;
 
 /**
- * A deliberately injected bug that {@link ModelSearch} must find, with a scenario that exposes it.
- * Each bug shows why a rule is needed, so add one whenever you change a rule.
+ * A bug that is deliberately injected into the model of the promotion protocol, together with a
+ * scenario in which the model checker ({@link ModelSearch}) must find it. Each bug shows why a
+ * safety rule is needed, so add one whenever you change a rule.
  */
 enum InjectedBug {
   NONE(0, ModelScenario.of(2, 2, ONE, 0, 0, 0, 0, 0)),
-  /** Logs are compared by length alone. */
+  /** A promotion picks the most up-to-date log by length alone, ignoring epochs and terms. */
   ORDER_BY_INDEX(3, ModelScenario.of(3, 2, TWO, 1, 0, 0, 0, 0)),
-  /** Logs are compared by epoch and index, ignoring the term. */
+  /** A promotion picks the most up-to-date log by epoch and index, ignoring the term. */
   ORDER_WITHOUT_TERM(1, ModelScenario.of(3, 2, ONE, 2, 1, 0, 0, 0)),
   /**
-   * A promotion only needs to intersect the write quorums, not a majority, and its epoch takes
-   * effect immediately.
+   * A promotion proceeds without a majority, as long as its participants intersect every write
+   * quorum. The new primary also takes over immediately.
    */
   NO_MAJORITY(2, ModelScenario.of(3, 3, TWO, 1, 0, 0, 1, 0)),
-  /** A promotion considers only the first configuration in the log. */
+  /**
+   * A promotion computes its quorum from the first configuration in the log, ignoring later
+   * changes.
+   */
   OLD_CONFIGURATION(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 1, 0)),
   /** A node that has stopped accepting entries for a promotion forgets this when it restarts. */
   SEAL_NOT_DURABLE(1, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
@@ -28,21 +32,25 @@ enum InjectedBug {
    */
   SEAL_REJECTS_NOTHING(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /**
-   * A coordinator that gets no response asks a second node to start the epoch with the same ballot.
+   * A promotion coordinator that gets no response from its chosen node asks a second node to
+   * become the primary under the same ballot.
    */
   TWO_FIRST_PRIMARIES(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
-  /** A new primary does not wait for its configuration to take effect. */
+  /** A new primary serves requests before enough members have stored its first log entry. */
   OPEN_IMMEDIATELY(1, ModelScenario.of(3, 1, TWO, 1, 0, 0, 0, 0)),
   /**
-   * The high watermark advances over older entries before the epoch's first entry reaches the write
-   * quorum.
+   * A new primary advances the high watermark over its predecessor's entries before its own first
+   * entry has reached the write quorum.
    */
   WATERMARK_TOO_EARLY(2, ModelScenario.of(4, 2, TWO, 1, 0, 1, 1, 0)),
   /** A rejoining member truncates its log and fetches the new epoch's entries in separate steps. */
   NON_ATOMIC_REJOIN(1, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
   /** A replica applies its entire log, ignoring the high watermark. */
   APPLY_ABOVE_WATERMARK(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
-  /** A replica receives the high watermark as an index without a term. */
+  /**
+   * The primary sends the high watermark as an index without a term, so a replica may apply a
+   * different entry at that index.
+   */
   WATERMARK_WITHOUT_TERM(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** The primary serves a linearizable read without confirmation from the replicas. */
   UNCONFIRMED_READ(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
@@ -53,16 +61,19 @@ enum InjectedBug {
    * accepting entries for it.
    */
   LOSSLESS_BY_COPY_COUNT(3, ModelScenario.of(3, 3, ONE, 1, 0, 1, 1, 0)),
-  /** The higher epoch always wins, even if the histories have diverged. */
+  /**
+   * When two logs have diverged, the one from the higher epoch always wins, without asking the
+   * operator.
+   */
   NO_CONFLICT_CHECK(3, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
   /**
-   * A member that has made a promise to one promotion rejects a later promotion with a higher
-   * ballot.
+   * A member that has agreed to one promotion attempt rejects all later attempts, even those with
+   * a higher ballot.
    */
   NO_PREEMPTION(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** A removed member does not receive the entry that removes it. */
   FORGET_REMOVED(4, ModelScenario.of(2, 2, ONE, 1, 0, 0, 0, 1)),
-  /** A non-member that starts an epoch is not added to the members. */
+  /** A non-member that is promoted to primary is not added to the membership. */
   FIRST_PRIMARY_NOT_ADDED(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 1));
 
   /** The number of the invariant in {@link ModelInvariants} that this bug violates. */

@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the history of node a in a group of a, b and c. The clock advances only when a test moves
- * it.
+ * Tests how a node in a three-node cluster records past leaders and elections. The tests use a
+ * manual clock.
  */
 class LeaderHistoryTest {
   private static final long MS = 1_000_000;

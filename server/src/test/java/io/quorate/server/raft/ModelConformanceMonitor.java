@@ -46,10 +46,16 @@ public final class ModelConformanceMonitor {
   private final Map<String, Node> nodes = new HashMap<>();
   private final Map<String, Epoch> epochs = new HashMap<>();
 
-  /** The log up to and including each entry that was ever appended, by the entry's position. */
+  /**
+   * A map from the position of every entry that was ever appended to the log prefix that ends with
+   * that entry.
+   */
   private final Map<TermIndex, ModelLog> logs = new HashMap<>();
 
-  /** The logs that end in a configuration that has taken effect. */
+  /**
+   * The log prefixes whose last entry is a membership or write quorum change that has taken
+   * effect.
+   */
   private final Set<ModelLog> inEffect = new HashSet<>();
 
   private final class Node {
@@ -88,8 +94,8 @@ public final class ModelConformanceMonitor {
     long termBefore;
 
     /**
-     * The log that the epoch started from plus its first configuration, or the empty log if the
-     * epoch has not started.
+     * The new primary's log at its promotion, including the configuration entry that it appends
+     * first. This is the empty log if the promotion has not completed.
      */
     ModelLog initialLog = empty;
 
@@ -113,7 +119,10 @@ public final class ModelConformanceMonitor {
     nodes.put(id, new Node(number(id), epoch(Ballot.of(group))));
   }
 
-  /** Records the ballot that the node has persisted as its promise, which may be unchanged. */
+  /**
+   * Records that the node has durably promised to reject promotion attempts with a lower ballot
+   * than this one, as in Paxos. The ballot may be the same as before.
+   */
   public void onPromise(String id, Ballot ballot) {
     Node node = node(id);
     Epoch next = epoch(ballot);
@@ -123,7 +132,10 @@ public final class ModelConformanceMonitor {
     node.promised = next;
   }
 
-  /** Records that the node's response to a seal request has reached the coordinator. */
+  /**
+   * Records that the promotion coordinator has received a node's confirmation that the node has
+   * stopped accepting entries from the old primary.
+   */
   public void onSealResponse(String id, Ballot ballot, TermIndex end, boolean acceptsLoss) {
     Node node = node(id);
     Epoch epoch = epoch(ballot);
@@ -133,7 +145,10 @@ public final class ModelConformanceMonitor {
     epoch.acceptsLoss = acceptsLoss;
   }
 
-  /** Records that the node starts, joins or reopens the epoch. */
+  /**
+   * Records that the node has entered an epoch (the tenure of a primary), whether as the new
+   * primary, as a replica or after a restart.
+   */
   public void onEnter(String id, GroupSpec group) {
     Node node = node(id);
     Epoch epoch = epoch(Ballot.of(group));
@@ -191,8 +206,8 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Returns the parent of a new epoch: the latest of its listed ancestors that contained a member
-   * taking part in the promotion.
+   * Returns the epoch that a new epoch directly succeeds. This is the latest of its ancestors that
+   * any participant in the promotion had entered.
    */
   private Epoch parent(Epoch epoch, EpochHistory history) {
     return epoch.sealed.values().stream()
@@ -206,8 +221,8 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Returns whether the logs end in different epochs with the same number. The model may order such
-   * logs either way.
+   * Returns whether the two logs end in epochs that came from competing promotions with the same
+   * epoch number. The model may treat either log as the more up-to-date one.
    */
   private boolean haveSameEpochNumber(ModelLog one, ModelLog other) {
     return one.ballot != other.ballot
@@ -215,7 +230,7 @@ public final class ModelConformanceMonitor {
         && ballots.get(one.ballot).epoch() == ballots.get(other.ballot).epoch();
   }
 
-  /** Records that the node has truncated its log to match the epoch that it entered. */
+  /** Records that the node has truncated its log to match the log of the new primary. */
   public void onTruncate(String id, TermIndex end) {
     Node node = node(id);
     ModelLog next = node.entered.initialLog;
@@ -270,11 +285,11 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Records that a member has received entries from a primary, which may have been sealed since it
-   * sent them.
+   * Records that a member has received entries from a primary. A promotion may have deposed that
+   * primary since it sent them.
    *
    * @param fsynced whether the member has persisted the entries and acknowledged them to the
-   *     primary
+   * primary
    */
   public void onReceive(String id, String from, TermIndex end, boolean fsynced) {
     Node node = node(id);
@@ -300,8 +315,8 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Updates which configurations in the primary's log are in effect, and the high watermark under
-   * each of them.
+   * Recomputes which membership and write quorum changes in the primary's log have taken effect,
+   * and advances the high watermark accordingly.
    */
   private void updateHighWatermark(Node primary) {
     Epoch epoch = primary.entered;
@@ -346,7 +361,10 @@ public final class ModelConformanceMonitor {
         "a node applied an entry above the high watermark");
   }
 
-  /** Records that a primary has started to use the configuration at this position. */
+  /**
+   * Records that a primary has started to use the members and write quorum defined by the log
+   * entry at this position.
+   */
   public void onConfigurationUsed(String id, TermIndex at) {
     ModelLog log = log(at);
     while (!log.isConfiguration) {

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Adapts {@link QuorumRules} for {@link EpochModel}, and weakens the rule that the injected bug
- * targets.
+ * Applies the production safety rules ({@link QuorumRules}) to the states of the model ({@link
+ * EpochModel}). If a test has injected a bug, the corresponding rule is deliberately weakened.
  */
 final class ModelDecisions {
   static final int CONFLICT = -1;
@@ -64,8 +64,8 @@ final class ModelDecisions {
   }
 
   /**
-   * Returns whether the last configuration of primary {@code p} is in effect, so that it may append
-   * further entries.
+   * Returns whether the last membership or write quorum change in the log of primary {@code p} has
+   * taken effect. The primary may not append further entries until it has.
    */
   boolean isInEffect(Node self, int p) {
     ModelLog log = self.log();
@@ -88,8 +88,8 @@ final class ModelDecisions {
   }
 
   /**
-   * Returns the prefix that has reached the write quorum, for a log whose last configuration is in
-   * effect.
+   * Returns the log prefix that has reached the write quorum. The last membership or write quorum
+   * change in the log must already have taken effect.
    */
   ModelLog replicatedPrefix(ModelLog fullLog, ToLongFunction<ModelLog> onDisk) {
     ModelLog log = fullLog;
@@ -101,7 +101,10 @@ final class ModelDecisions {
     return tooEarly && bug != InjectedBug.WATERMARK_TOO_EARLY ? log.prefix(0) : log;
   }
 
-  /** Returns whether the primary serves linearizable reads once they are confirmed. */
+  /**
+   * Returns whether the primary is ready to serve linearizable reads, provided that enough
+   * replicas confirm that it is still the primary.
+   */
   boolean servesReads(Node primary) {
     return primary.open() || bug == InjectedBug.READ_AFTER_RESTART;
   }

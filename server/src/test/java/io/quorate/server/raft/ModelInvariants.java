@@ -74,7 +74,8 @@ final class ModelInvariants {
   }
 
   /**
-   * Checks that a confirmed read that starts in this state returns all writes acknowledged so far.
+   * Checks that a linearizable read that starts in this state, and that enough replicas confirm,
+   * returns all writes acknowledged so far.
    */
   private void checkRead(ModelState state, int p, ModelLog visible) {
     Node primary = state.nodes[p];
@@ -112,8 +113,8 @@ final class ModelInvariants {
   }
 
   /**
-   * Checks a node's log that is about to be skipped or replaced. If the log's epoch acknowledged
-   * writes of its own, discarding them requires operator approval.
+   * Checks that discarding a node's log in favor of {@code kept} is safe. If the primary that
+   * wrote the log acknowledged writes, an operator must have approved their loss.
    */
   void checkDrop(ModelState state, int r, ModelLog kept) {
     ModelLog log = state.nodes[r].log();

@@ -107,7 +107,7 @@ final class ModelLog {
     return mine;
   }
 
-  /** Returns whether this log's last epoch started after the given prefix. */
+  /** Returns whether the most recent promotion in this log happened after the given prefix. */
   boolean epochStartsAfter(ModelLog shared) {
     return epochStart.length > shared.length;
   }
@@ -128,7 +128,8 @@ final class ModelLog {
     for (ModelLog log = this; log.length > 0; log = log.before) {
       if (log.isConfiguration) {
         boolean followed = next != log && next.ballot == log.ballot;
-        // The first configuration is in effect from the start.
+        // The cluster's initial members and write quorum are in effect from the start, without
+        // waiting for replication.
         list.addFirst(
             new QuorumRules.LoggedConfiguration(log.configuration, log.length == 1 || followed));
       }

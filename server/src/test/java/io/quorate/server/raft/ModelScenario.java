@@ -14,7 +14,8 @@ import java.util.List;
  */
 record ModelScenario(
     int nodes, int members, int writeQuorum, List<Integer> epochs, List<Integer> budgets) {
-  // Indexes into the list of budgets.
+  // Indexes into the list of budgets, which limit how often each kind of event may occur in one
+  // run.
   static final int WRITE = 0;
   static final int CRASH = 1;
   static final int ACCEPTED_LOSS = 2;
@@ -32,8 +33,9 @@ record ModelScenario(
   }
 
   /**
-   * Returns the ballots of the first epoch, of each promotion, and of one final promotion for the
-   * recoverability check.
+   * Returns the ballots (the ids of promotion attempts) that a run may use. There is one for the
+   * initial primary, one for each promotion, and one for a final promotion that checks that the
+   * cluster can recover.
    */
   List<Ballot> ballots() {
     List<Ballot> ballots = new ArrayList<>();

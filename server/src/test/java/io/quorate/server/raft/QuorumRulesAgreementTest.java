@@ -15,8 +15,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks on random trees of epochs that the server, which describes a history with {@link
- * EpochHistory}, reaches the same conclusions as the model, which uses the log.
+ * Checks that the server and the model agree on whether logs have diverged, for random sequences
+ * of promotions. The server decides from {@link EpochHistory} metadata, while the model compares
+ * the logs themselves.
  */
 class QuorumRulesAgreementTest {
   private static final int TREES = 200;
@@ -51,7 +52,8 @@ class QuorumRulesAgreementTest {
                   mine.termStarts(), mine.length, theirs.termStarts(), theirs.length),
               next.history().forkPoint(member.group).orElseThrow().index());
           checkConflict(next, member.group, mine);
-          // Also check the member before it has received any entry of its own epoch.
+          // Also check for a conflict when the member has joined a new primary but has not
+          // received any of its entries yet.
           checkConflict(next, member.group, mine.epochStart.before);
         }
       }
@@ -66,7 +68,8 @@ class QuorumRulesAgreementTest {
   }
 
   /**
-   * Covers members that have stored any prefix of their epoch's log and applied any prefix of that.
+   * Checks every combination of how much of the primary's log a member has stored and how much of
+   * that it has applied.
    */
   @Test
   void serverConsidersEveryConfigurationThatTheModelDoes() {
@@ -100,8 +103,8 @@ class QuorumRulesAgreementTest {
   }
 
   /**
-   * Returns a random tree of epochs. Each starts after some entry of an earlier epoch, and some are
-   * forced.
+   * Returns a random tree of epochs (tenures of primaries). Each epoch branches off after some
+   * entry of an earlier one, and some start with a forced promotion.
    */
   private List<Epoch> tree() {
     List<Ballot> ballots = new ArrayList<>();

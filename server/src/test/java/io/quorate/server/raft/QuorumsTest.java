@@ -88,7 +88,10 @@ class QuorumsTest {
     assertTrue(Quorums.isInEffect(next, set(1, 2), Set.of("p", "new")));
   }
 
-  /** The network may partition after the primary has decided to drop r0. */
+  /**
+   * The network may partition right after the primary has decided to drop a replica from the
+   * in-sync set, so that replica must not be able to complete a promotion.
+   */
   @Test
   void doesNotDropAMemberThatCouldFormAQuorumWithARemainingOne() {
     ReplicaSet next = new ReplicaSet("p", Set.of("p", "r1", "new"), 2, "semi-sync", 1, true);
@@ -136,8 +139,8 @@ class QuorumsTest {
   }
 
   /**
-   * Writes that were acknowledged with a write quorum of 1 exist only on the member whose log the
-   * epoch started from.
+   * Writes that were acknowledged with a write quorum of 1 exist only on the promoted node, so a
+   * member that has not received them must still assume that old write quorum.
    */
   @Test
   void aMemberWithAShortLogStillUsesTheWriteQuorumInThatLog() {

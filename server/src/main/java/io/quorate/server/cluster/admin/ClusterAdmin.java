@@ -223,8 +223,9 @@ public final class ClusterAdmin implements ClusterApi {
   }
 
   /**
-   * Drains a node, or undoes a drain. The request is forwarded to that node instead of the leader,
-   * because the drain flag is local to each node.
+   * Marks a node as draining, so that the node gives up and avoids leadership, or clears that
+   * mark. The request is forwarded to the named node instead of the leader, because the drain flag
+   * is local to each node.
    */
   @Override
   public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext call) {
@@ -280,8 +281,9 @@ public final class ClusterAdmin implements ClusterApi {
   }
 
   /**
-   * Returns the IDs of the members to scrub: the given node and the leader (this node), or all
-   * members if {@code node} is empty or names the leader.
+   * Returns the IDs of the members whose data a scrub (a full data comparison) should compare.
+   * These are the given node and the leader, or all members if {@code node} is empty or names the
+   * leader.
    */
   private Set<String> scrubTargets(String node) {
     if (!node.isEmpty() && !isSelf(find(node))) {

@@ -55,7 +55,7 @@ final class LeaderForwarder {
     } catch (RequestException e) {
       var error = e.error();
       boolean unsent =
-          error.getNode().isEmpty() // a remote error would name its node
+          error.getNode().isEmpty() // no node name means that the error is local
               && error.getCode() == ErrorCode.UNAVAILABLE
               && error.getOutcome() == Outcome.NOT_APPLIED;
       throw unsent

@@ -48,7 +48,10 @@ public final class Bootstrap {
   private final HelloClient client;
   private volatile String reason = "";
 
-  /** Whether the configured members are known to belong to this node's group. */
+  /**
+   * Whether this node has verified that its data directory and the members in its configuration
+   * belong to the same cluster.
+   */
   private volatile boolean confirmed;
 
   /**
@@ -141,10 +144,11 @@ public final class Bootstrap {
   }
 
   /**
-   * Verifies that the group in the data directory is the group of the configured members, and
-   * returns it. If the directory was last used with the same members, one round of Hello requests
-   * is enough, so unresponsive members never block a restart. Any other directory might belong to a
-   * different cluster, so the node waits until that is ruled out.
+   * Verifies that the Raft group recorded in the data directory is the one that the configured
+   * members belong to, and returns that group. If the member list is unchanged since the last run,
+   * each member is queried only once, so unresponsive members never block a restart. Otherwise the
+   * directory might belong to a different cluster, and the node waits until the members' responses
+   * rule that out.
    */
   private GroupSpec resume(GroupSpec group) throws InterruptedException {
     boolean sameMembers = identity.matchesInitialMembers(profile.memberListWithoutOwnAddress());
@@ -181,13 +185,14 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the reason why this node must stop serving if, after startup, its data directory turns
-   * out to belong to a different cluster than the other members'. This can happen when members that
-   * were unresponsive at startup respond later. The configured members are no longer queried once
-   * the directory is confirmed.
+   * Returns an error message if this node finds, after startup, that its data directory belongs to
+   * a different cluster than the other members do. The node must then stop serving. This can
+   * happen when members that were unresponsive at startup respond later. Once the directory has
+   * been verified, the configured members are no longer queried.
    */
   public Optional<String> clusterMismatch() {
-    // Check for a rival cluster only if this node is alone; otherwise either one may be obsolete.
+    // Look for another cluster that expects a member at this address, but only if this node is a
+    // single-node cluster. With more members, it is unclear which of the two clusters is obsolete.
     Optional<GroupSpec> formed = identity.enteredGroup();
     Optional<String> second =
         formed
@@ -259,12 +264,13 @@ public final class Bootstrap {
   }
 
   /**
-   * Asks the leader of a later epoch that does not list this node to admit it. This is needed when
-   * the epoch started while this node was joining.
+   * Asks the leader of a later epoch (the tenure of a primary) to add this node as a member. This
+   * is needed if a new primary was promoted while this node was joining, so that the new member
+   * list omits this node.
    *
    * @return the group, including this node
-   * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in the
-   *     data directory; {@code UNAVAILABLE} for any other failure
+   * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in
+   * the data directory; {@code UNAVAILABLE} for any other failure
    */
   public GroupSpec rejoin(GroupSpec later) {
     String message = "no leader is responding";
@@ -375,8 +381,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Publishes the reason why startup is waiting. A changed reason is logged at most once per
-   * second, and an unchanged one every five seconds.
+   * Records why startup is still waiting, for status reports and the log. A new reason is logged
+   * at most once per second, and an unchanged reason is repeated every five seconds.
    */
   private void reportWaiting(String message) {
     Duration pause = message.equals(reason) ? LOG_INTERVAL : LOG_INTERVAL.dividedBy(5);
@@ -389,8 +395,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the reason why startup is waiting, for status reports. The reason is empty before the
-   * first round of Hello requests.
+   * Returns the reason why startup is waiting, for status reports. Returns an empty string until
+   * the other members have been queried once.
    */
   public String reason() {
     return reason;

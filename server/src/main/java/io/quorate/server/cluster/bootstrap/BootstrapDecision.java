@@ -16,12 +16,12 @@ import java.util.stream.Stream;
  * as a pure function of the node's configuration and identity and the other nodes' Hello responses.
  */
 public sealed interface BootstrapDecision {
-  /** The node starts in this group, which already lists it as a member. */
+  /** The decision to start in the given Raft group, which already lists this node as a member. */
   record Enter(GroupSpec group) implements BootstrapDecision {}
 
   /**
-   * The node bootstraps a new cluster with these voters. It is the designated bootstrap node, and
-   * all initial members are ready.
+   * The decision to bootstrap a new cluster with the given voters. Only the designated bootstrap
+   * node makes this decision, once all initial members are ready.
    */
   record Create(List<GroupSpec.Member> voters) implements BootstrapDecision {
     public Create {
@@ -39,7 +39,10 @@ public sealed interface BootstrapDecision {
     }
   }
 
-  /** The node cannot decide yet and queries the members again later. */
+  /**
+   * The decision to wait and query the other members again, because their responses do not yet
+   * show which cluster this node belongs to.
+   */
   record Wait(String reason) implements BootstrapDecision {}
 
   /** Startup fails because the configuration cannot work. */
@@ -69,7 +72,7 @@ public sealed interface BootstrapDecision {
       Identity other = reply.getValue().getSelf();
       String configured = profile.initialMembers().get(reply.getKey());
       if (configured == null) {
-        continue; // this node was invited by that member, so the cluster matches
+        continue; // the inviting member's cluster name was checked earlier
       }
       boolean nameless = profile.isNameless(reply.getKey());
       String description =

@@ -14,12 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards this node's decision to enter a Raft group. Thread-safe.
+ * Synchronizes a starting node's choice of Raft group with its responses to other nodes' Hello
+ * (discovery) requests. Thread-safe.
  *
- * <p>One lock covers both responding to Hello with "no group" and entering a group. This ensures
- * that a delayed response from a node that has since been wiped cannot make this node enter an
- * obsolete group after it has told that node's replacement that it has none. See the package
- * documentation.
+ * <p>Suppose that a peer is wiped and restarted, and this node tells the restarted peer that it
+ * has no group. A delayed response from before the wipe must not then make this node enter the
+ * peer's obsolete group. One lock covers both responding and entering a group to prevent this
+ * race. See the package documentation.
  */
 public final class BootstrapState {
   /** A Hello response, with the value of this node's logical clock when the request was sent. */
@@ -55,9 +56,9 @@ public final class BootstrapState {
 
   /**
    * Returns the Raft group to report in response to a Hello (discovery) request, or empty if this
-   * node has not entered one. In the empty case, responses to this node's own earlier requests
-   * become invalid if they involve a previous node ID with the caller's name, because that node has
-   * since been wiped.
+   * node has not entered one. In the empty case, the method also records the caller's node ID. If
+   * the caller was wiped, this lets the node ignore delayed responses that refer to the caller's
+   * previous ID.
    */
   public synchronized Optional<GroupSpec> onHello(Identity from) {
     if (identity.enteredGroup().isEmpty()) {
@@ -79,13 +80,13 @@ public final class BootstrapState {
   }
 
   /**
-   * Records an incoming peer connection from a cluster that this node is not in. The caller expects
-   * one of its members at this address, which suggests that this node was that member and has lost
-   * its disk.
+   * Records an incoming connection from a member of another cluster. That peer expects a fellow
+   * member at this address, which suggests that this node used to be that member and has lost its
+   * disk.
    *
-   * @param groupId the caller's group ID; this may be this node's own group while that is not open
-   *     yet
-   * @param address the caller's gRPC address, or empty if the caller did not send it
+   * @param groupId the peer's Raft group ID; this may be this node's own group if the group is not
+   * open yet
+   * @param address the peer's gRPC address, or empty if the peer did not send it
    */
   public void onPeerConnected(String groupId, String address) {
     Optional<GroupSpec> formed = identity.enteredGroup();
@@ -107,22 +108,26 @@ public final class BootstrapState {
     return Optional.ofNullable(foreignPeer);
   }
 
-  /** Returns the gRPC address of the member that most recently invited this node. */
+  /**
+   * Returns the gRPC address of the member that most recently invited this node to join its
+   * cluster.
+   */
   Optional<String> inviter() {
     return Optional.ofNullable(inviter);
   }
 
   /**
-   * Returns the current logical time, which the caller stores with the Hello request that it is
-   * about to send.
+   * Returns the current value of this node's logical clock. The caller stores the value with each
+   * discovery request, so that outdated responses can be detected later.
    */
   synchronized long logicalTime() {
     return clock;
   }
 
   /**
-   * Decides the next step from the responses that are not outdated. If the decision is to enter or
-   * bootstrap a group, the method durably records the group and returns {@code Enter}.
+   * Decides whether this starting node should enter, bootstrap, join or wait for a Raft group,
+   * based on the other nodes' discovery responses. Outdated responses are ignored. To enter or
+   * bootstrap a group, the method persists the group and returns {@code Enter}.
    */
   synchronized BootstrapDecision decide(Map<String, TimedReply> responses) {
     Map<String, HelloReply> current = new HashMap<>();
@@ -140,16 +145,18 @@ public final class BootstrapState {
   }
 
   private BootstrapDecision enter(GroupSpec group) {
-    // Record the member list first, because it is correct even if entering the group fails.
+    // Persist the configured member list before the Raft group. The list stays valid even if
+    // persisting the group fails.
     identity.recordInitialMembers(profile.memberListWithoutOwnAddress());
     identity.enter(group);
     return new BootstrapDecision.Enter(group);
   }
 
   /**
-   * Returns whether a response may describe a node that has since been wiped. This is the case if,
-   * after the request was sent, a new identity contacted this node under the name of the responder
-   * or of a member of the responder's group.
+   * Returns whether a discovery response may describe a node whose data directory has since been
+   * wiped. A wiped node comes back with the same name and a new ID. The response is therefore
+   * outdated if the responder, or a member of its Raft group, contacted this node with a new ID
+   * after the request was sent.
    */
   @GuardedBy("this")
   private boolean isOutdated(String name, TimedReply response) {

@@ -16,15 +16,21 @@ import java.util.TreeMap;
  */
 public sealed interface DirectoryCheck {
   /**
-   * A majority of the configured members belong to the directory's group, or all members responded
-   * and none belongs to a different group.
+   * The data directory belongs to the right cluster. Either a majority of the configured members
+   * report the directory's Raft group, or all members responded and none reports a different
+   * group.
    */
   record Confirmed() implements DirectoryCheck {}
 
-  /** Too few members have responded to decide. */
+  /**
+   * Too few members have responded to tell whether the data directory belongs to their cluster.
+   */
   record Undecided(String reason) implements DirectoryCheck {}
 
-  /** A majority of the configured members belong to one group that differs from the directory's. */
+  /**
+   * The data directory belongs to the wrong cluster: a majority of the configured members agree on
+   * a different Raft group.
+   */
   record Mismatch(String reason) implements DirectoryCheck {}
 
   /**
@@ -63,8 +69,9 @@ public sealed interface DirectoryCheck {
         singleMemberDecides |= peer.getGroup().getPeersCount() > 1;
       }
     }
-    // A single-node cluster may have grown, and its only configured member may then have lost its
-    // disk. That member alone must not overrule a directory whose group has several members.
+    // Do not report a mismatch based on a single member if the directory lists several members.
+    // The configuration may date from when the cluster had one node, and that node may since have
+    // lost its disk.
     for (Map.Entry<String, List<String>> other : others.entrySet()) {
       if (other.getValue().size() * 2 > members && (members > 1 || singleMemberDecides)) {
         return new Mismatch(

@@ -21,9 +21,9 @@ public final class DuplicateIdentityCheck {
   private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * The timeout for probing the addresses that this node used before. It may be longer than the
-   * timeout for probing other members, because it delays startup only if this node's address has
-   * changed.
+   * The timeout for checking whether a copy of this node is still running at one of its former
+   * addresses. A long timeout is acceptable, because the check delays startup only if this node's
+   * address has changed.
    */
   private static final Duration FORMER_ADDRESS_TIMEOUT = Duration.ofSeconds(5);
 
@@ -38,10 +38,11 @@ public final class DuplicateIdentityCheck {
   }
 
   /**
-   * Probes the members, and every other address that the directory or a member lists for this node.
-   * Blocks for up to 6 s. Call it before the node records or announces its current address.
+   * Checks that no other process is running with this node's ID, by probing the members and this
+   * node's former addresses. Blocks for up to 6 s. Must be called before the node records or
+   * announces its current address.
    *
-   * @throws StartupException if this node's identity responds at another address
+   * @throws StartupException if a node with the same ID responds at another address
    */
   public void run() {
     GroupSpec recorded = identity.enteredGroup().orElse(null);

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends Hello and Join requests to nodes that are known only by address. The returned futures fail
- * if no response arrives within the timeout.
+ * Sends Hello (discovery) and Join requests to nodes that are known only by address. The returned
+ * futures fail if no response arrives within the timeout.
  */
 public interface HelloClient {
   CompletableFuture<HelloReply> hello(String address, HelloRequest request, Duration timeout);

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves Hello requests, which return this node's identity, group and leader. The service is
- * available as soon as the gRPC port is open and never waits for other nodes.
+ * Serves Hello (discovery) requests, which return this node's identity, Raft group and leader. The
+ * service is available as soon as the gRPC port is open and never waits for other nodes.
  */
 public final class HelloService {
   private final NodeProfile profile;

@@ -46,8 +46,8 @@ record ElectionCause(String trigger, String kind, String cause) {
       Membership membership) {}
 
   /**
-   * Returns the cause of the first leader change of an epoch: a restore, a mode change or a
-   * promotion.
+   * Returns the cause of the leader change that started an epoch. The cause is a restore from a
+   * backup, a change of the replication mode, or the promotion of a replica.
    *
    * @param history the history of that epoch, or null if it is not available
    */

@@ -22,7 +22,10 @@ public interface ElectionObservations {
    */
   List<LeaderTerm> leadersBetween(long after, long before);
 
-  /** Adds a past leader that another node has reported. */
+  /**
+   * Adds a past leader and its term, as reported by another node, to this node's list of known
+   * leaders.
+   */
   void addReportedLeader(LeaderTerm led);
 
   /**
@@ -32,8 +35,8 @@ public interface ElectionObservations {
   Optional<Stall> stallInTerm(long term);
 
   /**
-   * Returns the number of entries from this node's last term as the leader whose outcome it
-   * reported to clients as unknown.
+   * Returns how many log entries were reported to clients with an unknown outcome during this
+   * node's last term as the leader.
    */
   long unknownEntries();
 }

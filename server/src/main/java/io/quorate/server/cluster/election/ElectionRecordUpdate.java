@@ -43,8 +43,8 @@ final class ElectionRecordUpdate {
   }
 
   /**
-   * Returns a copy of the election record with {@code from} as the previous leader. This is needed
-   * if the node that wrote the record never learned that {@code from} had been the leader.
+   * Returns a copy of the election record with {@code from} as the previous leader. This corrects
+   * a record whose author never learned that {@code from} had been the leader.
    */
   static RecordElection withPreviousLeader(RecordElection election, String from) {
     return new RecordElection(
@@ -63,10 +63,10 @@ final class ElectionRecordUpdate {
   }
 
   /**
-   * Returns the election record updated with the former leader's explanation of why it lost
-   * leadership. That explanation takes precedence over the other voters' observations, unless the
-   * leader change was requested. It also disproves the cause {@code process_gone}, because a
-   * process that had exited could not have sent it.
+   * Returns the election record updated with the former leader's own explanation of why it lost
+   * leadership. That explanation overrides the other voters' observations, except for a requested
+   * leader change. The cause {@code process_gone} is always replaced, because the former leader's
+   * process is evidently still running.
    */
   static RecordElection of(RecordElection election, FormerLeader leader) {
     ElectionDetails details = election.details();

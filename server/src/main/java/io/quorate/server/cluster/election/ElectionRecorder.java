@@ -46,8 +46,9 @@ public final class ElectionRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionRecorder.class);
 
   /**
-   * How long the new leader waits for the previous leader's transfer announcement, which uses a
-   * different connection than the votes and may arrive slightly later.
+   * How long a new leader waits for the previous leader's message announcing a leadership
+   * transfer. The message uses a different connection than the votes, so it may arrive just after
+   * the election.
    */
   private static final Duration ANNOUNCEMENT_GRACE = Duration.ofMillis(200);
 
@@ -77,7 +78,10 @@ public final class ElectionRecorder {
   private final InstantSource wallClock;
   private final Executor threads;
 
-  /** The records of elections that this node won but has not committed yet, keyed by term. */
+  /**
+   * The election history records that this node created as the winner but has not yet committed to
+   * the log, keyed by term.
+   */
   private final ConcurrentSkipListMap<Long, RecordElection> unrecorded =
       new ConcurrentSkipListMap<>();
 
@@ -136,7 +140,7 @@ public final class ElectionRecorder {
           Deadline.after(ANNOUNCEMENT_GRACE));
     }
     FailureReport report = pendingReport.join();
-    LeaderTerm former = signals.leaderBefore(term); // the voters may know a later leader
+    LeaderTerm former = signals.leaderBefore(term); // the voters may know of a more recent leader
     RecordElection election =
         describe(
             former,
@@ -153,7 +157,10 @@ public final class ElectionRecorder {
     recordMissed(term, deadline);
   }
 
-  /** Records the elections of earlier leaders that did not record their own. */
+  /**
+   * Adds election history records for earlier leaders that lost leadership before they could
+   * record their own election.
+   */
   private void recordMissed(long term, Deadline deadline) {
     List<RecordElection> recorded = registry.elections(MAX_LISTED);
     Set<Long> terms = recorded.stream().map(RecordElection::term).collect(Collectors.toSet());
@@ -173,8 +180,9 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Corrects the "previous leader" field of the record that follows each election that was recorded
-   * late. The field is wrong if the node that wrote the record never learned of that election.
+   * Corrects the election history after missing records have been inserted. The record that
+   * follows an inserted one may name the wrong previous leader, because its author never learned
+   * of the missing election.
    */
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
@@ -298,16 +306,16 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Returns the name of the last recorded leader before the given term. This is the fallback when
-   * no previous leader is known because all nodes have restarted.
+   * Returns the name of the last leader before the given term according to the election history.
+   * This is the fallback when all nodes have restarted and no longer remember the previous leader.
    */
   private String lastRecorded(long beforeTerm) {
     return ElectionRecordUpdate.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
   }
 
   /**
-   * Returns the milliseconds between two instants, or -1 if either is 0, which means that it was
-   * not observed.
+   * Returns the milliseconds between two instants. Returns -1 if either argument is 0, which
+   * stands for an event that was not observed.
    */
   private static long millis(long fromNanos, long toNanos) {
     return fromNanos == 0 || toNanos == 0 ? -1 : Math.max(0, (toNanos - fromNanos) / 1_000_000);
@@ -347,8 +355,9 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Commits an election record on behalf of the node that won that election. It replaces an
-   * existing record only if it adds the election's timings, which only the winner can measure.
+   * Commits an election history record on behalf of the node that won that election. An existing
+   * record is replaced only if the new one adds the election's timings, which only the winner can
+   * measure.
    */
   private void recordForWinner(RecordElection election) {
     boolean known =

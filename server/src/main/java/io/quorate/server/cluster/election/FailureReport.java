@@ -20,10 +20,10 @@ public record FailureReport(Map<String, ProbeResult> probeResults, int votes) {
   }
 
   /**
-   * Returns the most conclusive result among the voters' probes of the former leader. A refused
-   * connection ranks first, because it proves that the process has exited, and an accepted
-   * connection ranks above a failed attempt. {@code ALIVE} ranks last, because the voter that
-   * reported it may have a network path that the others lack.
+   * Returns the most conclusive result among the voters' attempts to connect to the former leader.
+   * A refused connection ranks first, because it proves that the process has exited. An unanswered
+   * connection ranks above an unreachable host. {@code ALIVE} ranks last, because one voter may
+   * have a network path that the others lack.
    */
   ProbeResult verdict() {
     return Stream.of(

@@ -5,7 +5,8 @@ import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 /** Collects the voters' observations of why a leader failed. */
 public interface FailureReports {
   /**
-   * Queries all voters and waits briefly for their responses.
+   * Asks all voters what they observe of the former leader's process, and waits briefly for their
+   * responses.
    *
    * @param former the leader that was replaced
    * @param term the term in which this node became the new leader

@@ -28,7 +28,10 @@ public final class FormerLeaderReporter {
   private static final Logger LOG = LoggerFactory.getLogger(FormerLeaderReporter.class);
   private static final long RETRY_TIMEOUT_NANOS = Duration.ofMinutes(5).toNanos();
 
-  /** Sends a report to the leader. The future fails if the leader did not accept the report. */
+  /**
+   * Tells the current leader why this node lost leadership. The future fails if the leader did not
+   * accept the report.
+   */
   public interface Sender {
     CompletableFuture<Void> send(String leader, FormerLeader report);
   }

@@ -80,7 +80,7 @@ final class HookProcess {
   void kill(String reason) {
     if (process.isAlive()) {
       List<ProcessHandle> descendants = process.descendants().toList();
-      process.destroyForcibly(); // first, so the shell cannot start another command
+      process.destroyForcibly(); // kill the shell first, so it starts no new child
       descendants.forEach(ProcessHandle::destroyForcibly);
       LOG.warn("{} was killed because {}", setting, reason);
     }

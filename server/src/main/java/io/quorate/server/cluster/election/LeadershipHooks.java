@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@code replication.on_promotion} and {@code replication.on_demotion}, one at a time, on a
- * thread that polls the node's role. It belongs to the node rather than to its group, so that a
- * slow hook never delays a promotion that has to reopen the group. Thread-safe.
+ * Runs the operator's shell commands {@code replication.on_promotion} and {@code
+ * replication.on_demotion} when this node gains or loses leadership. The hooks run one at a time,
+ * on a thread that polls the node's role. An instance outlives any reopening of the Raft group, so
+ * a slow hook never delays a promotion. Thread-safe.
  */
 public final class LeadershipHooks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipHooks.class);
@@ -80,8 +81,8 @@ public final class LeadershipHooks implements AutoCloseable {
   private volatile @Nullable PeriodicTask thread;
 
   /**
-   * The period of leadership for which the on_promotion hook has been started and the on_demotion
-   * hook has not, or null if there is none.
+   * The leadership state for which the on_promotion hook was last started. Null if that hook has
+   * never run, or if the on_demotion hook has been started since.
    */
   @GuardedBy("this")
   private @Nullable Leading promoted;
@@ -90,8 +91,8 @@ public final class LeadershipHooks implements AutoCloseable {
   private @Nullable HookProcess promotion;
 
   /**
-   * Whether the previous process of this node died as the leader, without running the on_demotion
-   * hook.
+   * Whether the on_demotion hook must still be run because this node crashed while it was the
+   * leader.
    */
   @GuardedBy("this")
   private boolean demotionPending;
@@ -127,14 +128,17 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Requests another run of the on_promotion hook if this node is the leader. This is needed
-   * because a former primary that returns from an older epoch may have undone the hook's effect.
+   * Requests another run of the on_promotion hook if this node is the leader. This is needed when
+   * a former primary comes back, because that node may have undone the hook's effect.
    */
   public void repeatPromotion() {
     repeatRequested.set(true);
   }
 
-  /** Runs the hooks that the observed role calls for. Blocks while on_demotion runs. */
+  /**
+   * Runs the on_promotion or on_demotion hook if this node has gained or lost leadership. Blocks
+   * while on_demotion runs.
+   */
   synchronized void update(Observation now) throws InterruptedException {
     if (promotion != null && promotion.poll()) {
       promotion = null;
@@ -206,7 +210,10 @@ public final class LeadershipHooks implements AutoCloseable {
         tenure == null ? "" : Long.toString(tenure.term()));
   }
 
-  /** Stops polling. If this node was leading, runs on_demotion and waits for it. */
+  /**
+   * Stops polling. If this node was the leader, runs the on_demotion hook and waits for the hook
+   * to finish.
+   */
   @Override
   public void close() {
     PeriodicTask polling = thread;

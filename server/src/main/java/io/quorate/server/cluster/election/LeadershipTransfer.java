@@ -45,7 +45,7 @@ public final class LeadershipTransfer {
    * Tries to transfer leadership before this node stops or halts. Failures are logged instead of
    * thrown.
    *
-   * @return whether this node is now a non-leader
+   * @return true if this node is not the leader when the method returns
    */
   public boolean tryStepDown(String trigger, Duration timeout) {
     if (!replicator.leadership().isLeader()) {
@@ -152,7 +152,8 @@ public final class LeadershipTransfer {
           Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
     String leader = replicator.leadership().leader();
-    // The transfer is complete. Wait (best effort) so that the caller finds a serving cluster.
+    // The transfer is complete. Wait until the new leader is ready, if time allows, so that the
+    // caller's next request succeeds.
     BlockingWaits.until(() -> targets.isServing(leader), deadline);
     return LeaderChange.newBuilder()
         .setLeader(membership.nameOf(leader))

@@ -45,9 +45,9 @@ public record LocalElectionObservations(
   }
 
   /**
-   * Returns the stall, if any, that explains why this node lost leadership in the given term. If
-   * the node was re-elected directly afterward, the re-election is the only known end time of that
-   * term.
+   * Returns the process pause, disk stall or loss of connectivity that explains why this node lost
+   * leadership in the given term, if any. If this node also won the next election, the time of
+   * that election is used as the end of the term.
    */
   @Override
   public Optional<Stall> stallInTerm(long term) {

@@ -87,8 +87,9 @@ public record PeerFailureReports(
   }
 
   /**
-   * Responds to a new leader's query with this node's vote, its probe of the former leader, and the
-   * leaders it knows of in earlier terms.
+   * Responds to a new leader that is investigating why its predecessor failed. The response
+   * contains this node's vote, the result of probing the former leader's process, and the leaders
+   * of earlier terms that this node knows of.
    */
   public CompletableFuture<FailureReportReply> handleQuery(
       String requester, FailureReportRequest query) {

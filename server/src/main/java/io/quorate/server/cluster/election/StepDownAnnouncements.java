@@ -28,11 +28,11 @@ public final class StepDownAnnouncements {
   }
 
   /**
-   * Returns the announcement that explains the leader change into {@code term}, or empty if there
-   * is none or it was withdrawn.
+   * Returns the previous leader's step-down announcement that led to the election in {@code term},
+   * or empty if there is none or it was withdrawn.
    *
    * @param leaderTerm the latest term before {@code term} that is known to have had a leader;
-   *     announcements from earlier terms are unrelated and ignored
+   * announcements from earlier terms are unrelated and ignored
    */
   synchronized Optional<LeadershipIntent> announcementBefore(long leaderTerm, long term) {
     if (leaderTerm >= term) {

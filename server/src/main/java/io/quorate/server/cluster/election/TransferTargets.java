@@ -56,9 +56,9 @@ public final class TransferTargets {
   }
 
   /**
-   * Ranks the eligible voters by election priority, then by log length, then by most recent
-   * response. This favors the voter that can become the leader soonest and has the least to catch
-   * up on. Blocks for up to half a second per peer.
+   * Ranks the voters that could take over leadership by election priority, then by log length,
+   * then by most recent response. This favors the voter that can become the leader soonest. Blocks
+   * for up to half a second per peer.
    */
   public Candidates rank() {
     Membership membership = replicator.membership();

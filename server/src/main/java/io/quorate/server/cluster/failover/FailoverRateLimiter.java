@@ -5,9 +5,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Rate-limits fast failover (starting an election before the election timeout), to bound the effect
- * of false alarms. It allows one election per leader and term, and at most one per {@link
- * #MIN_INTERVAL} to replace the same leader process. Not thread-safe.
+ * Rate-limits fast failover (starting an election before the election timeout), to bound the
+ * effect of false alarms. At most one early election is allowed per leader and term. Early
+ * elections against the same leader process must also be at least {@link #MIN_INTERVAL} apart. Not
+ * thread-safe.
  */
 final class FailoverRateLimiter {
   static final Duration MIN_INTERVAL = Duration.ofSeconds(3);

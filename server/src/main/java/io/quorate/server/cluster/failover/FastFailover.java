@@ -35,14 +35,15 @@ import org.slf4j.Logger;
  */
 public final class FastFailover implements PeerConnectionListener, AutoCloseable {
   /**
-   * How long a voter delays its election for each better-ranked voter. This is long enough for the
-   * best candidate's vote request to arrive, even on a busy machine.
+   * The delay between the election attempts of successive voters, in order of rank, after the
+   * leader has failed. It avoids split votes by giving the best candidate's vote request time to
+   * arrive, even on a busy machine.
    */
   static final Duration STAGGER = Duration.ofMillis(250);
 
   /**
-   * The maximum number of concurrent probes. Excess probes are dropped; the peer is probed again
-   * the next time its connection breaks.
+   * The maximum number of concurrent checks of whether a disconnected peer's process has exited.
+   * Excess checks are dropped; the peer is checked again the next time its connection breaks.
    */
   private static final int MAX_PROBES = 64;
 
@@ -57,8 +58,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private final PeerConnectionManager connections;
   private final ScheduledThreadPoolExecutor events = NodeThreads.scheduler("quorate-failover");
 
-  // Probes use platform threads, because during a failover the carriers of virtual threads are
-  // busy with requests that were meant for the failed leader.
+  // Liveness probes use platform threads. During a failover, the virtual thread scheduler is busy
+  // with requests that were meant for the failed leader.
   private final ExecutorService probes =
       new ThreadPoolExecutor(
           0,
@@ -134,8 +135,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   /**
-   * Returns the IDs of the nodes that are known to have seen the process of this term's leader
-   * exit.
+   * Returns the IDs of the nodes that detected the exit of the given leader's process in the given
+   * term.
    */
   public Set<String> exitObservers(String leader, long term) {
     return suspicionLog.observers(leader, term);
@@ -238,7 +239,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     evaluate(peer, now.term());
   }
 
-  /** Handles another member's report that it has lost the leader. */
+  /** Handles another member's report that the leader has exited or resigned. */
   public void onLeaderLostReport(String from, LeaderLost report) {
     submit(
         () -> {

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks whether a responsive process is listening on a gRPC port, using the fact that the server
- * sends the first bytes. The probe cannot tell whether it is the same process as before; only the
- * peer connection handshake can.
+ * Checks whether a responsive process is listening on a gRPC port, by connecting and waiting for
+ * the server's HTTP/2 SETTINGS frame. The probe cannot detect that the process was restarted; only
+ * the peer connection handshake can.
  */
 final class ProcessProbe {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessProbe.class);

@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Collects the voters' reports of a lost leader and determines whether they form a majority. The
- * caller supplies the current time. Not thread-safe.
+ * Collects the voters' reports that the leader has exited or resigned, and determines whether a
+ * majority agrees. The caller supplies the current time. Not thread-safe.
  */
 final class SuspicionTracker {
   /**
-   * How long a voter's report that it has lost the leader remains valid. The voter repeats the
-   * report while the leader stays lost.
+   * How long a voter's report that the leader has exited or resigned remains valid. The voter
+   * repeats the report for as long as the leader is gone.
    */
   static final Duration REPORT_TTL = Duration.ofMillis(500);
 
@@ -35,18 +35,17 @@ final class SuspicionTracker {
     latestByVoter.put(suspicion.from(), new Received(suspicion, nowNanos));
   }
 
-  /**
-   * Returns whether there is an unexpired report from {@code voter} that it has lost this leader.
-   */
+  /** Returns whether {@code voter} has recently reported that this leader exited or resigned. */
   boolean contains(String voter, String leader, long term, long nowNanos) {
     return of(leader, term, nowNanos).stream()
         .anyMatch(suspicion -> suspicion.from().equals(voter));
   }
 
   /**
-   * Returns the rank of {@code self} among the voters that have lost the leader, where 0 is the
-   * voter with the longest log. Returns empty if {@code self} is not among them or if they are not
-   * a majority. During a membership change, they must be a majority of both configurations.
+   * Returns the rank of {@code self} as an election candidate among the voters that reported the
+   * leader's failure. Rank 0 is the voter with the longest log. Returns empty if {@code self} is
+   * not among those voters or if they are not a majority. During a membership change, they must be
+   * a majority of both configurations.
    */
   OptionalInt rank(String self, String leader, long term, Membership membership, long nowNanos) {
     List<LeaderSuspicion> suspicions = ofVoters(leader, term, membership, nowNanos);
@@ -63,7 +62,7 @@ final class SuspicionTracker {
             .indexOf(self));
   }
 
-  /** Returns the number of voters that have reported losing this leader. */
+  /** Returns the number of voters that have reported that this leader exited or resigned. */
   int count(String leader, long term, Membership membership, long nowNanos) {
     return ofVoters(leader, term, membership, nowNanos).size();
   }

@@ -100,9 +100,9 @@ public final class AdmissionMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns whether this node has recently heard from a leader. Knowing a leader is not enough: a
-   * learner never starts elections, so it remembers its last leader even if that leader was
-   * replaced while it was adding this node.
+   * Returns whether this node has recently heard from a leader. Knowing a leader's ID is not
+   * enough, because a learner never starts elections and so remembers its last leader even after
+   * that leader has been replaced.
    */
   private boolean hasLeaderContact() {
     return !replicator.leadership().leader().isEmpty()
@@ -114,11 +114,11 @@ public final class AdmissionMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns whether this node is a non-voter that has received no log entries, which suggests that
-   * the leader failed before adding it to the Raft configuration. The local configuration cannot
-   * answer this: at startup it always lists this node as a learner, and after a full sync it may
-   * not. A commit index of 0 counts as no entries, because Ratis treats the first entry of an empty
-   * log as committed.
+   * Returns whether this node is a non-voter that has received no log entries. That suggests that
+   * the leader failed before adding this node to the Raft configuration. The local copy of the
+   * configuration is no evidence either way, because at startup it always lists this node as a
+   * learner. A commit index of 0 counts as no entries, because Ratis treats the first entry of an
+   * empty log as committed.
    */
   private boolean isAwaitingFirstEntry() {
     return !replicator.membership().voters().contains(replicator.self())
@@ -126,8 +126,8 @@ public final class AdmissionMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns the Hello response of a member of this group that knows a leader, or empty if there is
-   * none.
+   * Queries the other members and returns the discovery response of one that knows the current
+   * leader, or empty if none does.
    */
   private Optional<HelloReply> findMemberWithLeader() {
     Set<String> addresses = new LinkedHashSet<>(profile.initialMembers().values());

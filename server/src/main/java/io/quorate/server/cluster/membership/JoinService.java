@@ -35,8 +35,8 @@ public final class JoinService {
   private static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(4);
 
   /**
-   * How long after its last join request a node that wants to replace a member is still reported as
-   * waiting.
+   * How long a new node that is waiting to replace a member stays in status reports after its last
+   * join request.
    */
   private static final Duration WAITING_TIMEOUT = Duration.ofSeconds(30);
 
@@ -49,8 +49,8 @@ public final class JoinService {
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
   /**
-   * The nodes that asked to replace a member with the same name and were told to wait, keyed by
-   * node ID.
+   * The new nodes that are waiting to replace an existing member of the same name, keyed by node
+   * ID.
    */
   private final Map<String, WaitingReplacement> waiting = new ConcurrentHashMap<>();
 

@@ -53,7 +53,7 @@ final class LearnerPromotion {
     if (quorumProblem.isPresent()) {
       return new Verdict.Deferred(quorumProblem.get());
     }
-    // These checks come last because they make network requests.
+    // Query the learner's applied index last, because this requires a network request.
     if (!health.hasApplied(learner)) {
       return new Verdict.Deferred(
           peer.name() + " has not confirmed yet that its state is up to date");

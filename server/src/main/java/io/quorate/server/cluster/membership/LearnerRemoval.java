@@ -24,8 +24,9 @@ final class LearnerRemoval {
   private LearnerRemoval() {}
 
   /**
-   * Throws {@code RequestException} if the members that would not learn of the removal could
-   * promote a new primary.
+   * Throws {@code RequestException} if removing this replica could lead to two primaries. Removed
+   * and unresponsive replicas never learn of the removal, so together they must be too few to
+   * promote a primary of their own.
    */
   static void check(Replicator replicator, PeerHealth health, String id) {
     Set<String> rivals = possibleRivals(replicator, health, Set.of(id));
@@ -35,11 +36,12 @@ final class LearnerRemoval {
   }
 
   /**
-   * Returns the IDs of the learners to remove when this peer is added: those that have its name or
-   * address and are permanently gone. Blocks for up to one second per unresponsive member.
+   * Returns the IDs of the learners that a joining peer replaces. A learner is replaced if it has
+   * the peer's name or address and is permanently gone. Blocks for up to one second per
+   * unresponsive member.
    *
-   * @throws RequestException if the members that would not learn of the change could promote a new
-   *     primary
+   * @throws RequestException if the removed and unresponsive members together could promote a
+   * second primary
    */
   static Set<String> replacedBy(Replicator replicator, PeerHealth health, PeerAddress peer) {
     Membership membership = replicator.membership();
@@ -57,14 +59,15 @@ final class LearnerRemoval {
     if (!rivals.stream().allMatch(id -> membership.peer(id).filter(health::isWiped).isPresent())) {
       throw rejection(membership, rivals);
     }
-    // Remove them in one change, because a removed member can no longer be probed.
+    // Remove all of these replicas in one configuration change, because the leader cannot probe a
+    // member after removing it.
     replaced.addAll(rivals);
     return replaced;
   }
 
   /**
-   * Returns the members that would not learn of this removal if they are enough to promote a new
-   * primary, and an empty set otherwise.
+   * Returns the removed and unresponsive replicas, which would never learn of this removal, if
+   * together they could promote a second primary. Returns an empty set otherwise.
    */
   private static Set<String> possibleRivals(
       Replicator replicator, PeerHealth health, Set<String> leaving) {

@@ -50,7 +50,10 @@ final class MemberBackoff {
         });
   }
 
-  /** Clears the peer's entry because its change has completed or is no longer wanted. */
+  /**
+   * Clears the peer's retry state, because its membership change has completed or is no longer
+   * wanted.
+   */
   void remove(String id) {
     pending.remove(id);
   }

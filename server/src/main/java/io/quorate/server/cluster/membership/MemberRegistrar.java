@@ -73,8 +73,9 @@ public final class MemberRegistrar {
               membership.peers().stream().map(PeerAddress::grpc)));
       return false;
     }
-    // Only the leader can update the entry; other members do not forward Hello requests. The
-    // leader's address may still be unknown while the registry is being populated.
+    // Send this node's details directly to the leader, because only the leader can update the
+    // member registry. The leader's address may still be unknown while the registry is being
+    // populated.
     membership.peer(leadership.leader()).map(PeerAddress::grpc).ifPresent(health::hello);
     return false;
   }
@@ -87,16 +88,17 @@ public final class MemberRegistrar {
     if (replicator.leadership().ready()
         && replicator.membership().peer(from.getNodeId()).isPresent()
         && !isCurrent(from)) {
-      // If the proposal fails, the peer sends another Hello request.
+      // A failed registration can be ignored, because the peer keeps announcing itself until it is
+      // registered.
       var _ = register(from);
     }
   }
 
   /**
-   * Proposes a registry entry for the peer. The entry keeps the registered intended role, or takes
-   * the role from the peer's configuration if the peer is new. The configuration always decides
-   * whether the peer is a witness, because the peer may have been reconfigured between its
-   * registration and its first start in the group.
+   * Proposes adding or updating the peer in the replicated member registry. A registered peer
+   * keeps its intended role, and a new peer gets the role from its configuration. The witness role
+   * is an exception: it always follows the configuration, which may have changed between the
+   * peer's registration and its first startup in the cluster.
    */
   CompletableFuture<AppliedCommand> register(Identity peer) {
     RegisterNode known = registry.nodes().get(peer.getNodeId());
@@ -126,8 +128,9 @@ public final class MemberRegistrar {
   }
 
   /**
-   * Clears the {@code joining} flag of every registered peer that is now in the Raft configuration.
-   * A peer that leaves later is then recognized as a former member.
+   * Clears the {@code joining} flag in the member registry for every peer that is now in the Raft
+   * configuration. If such a peer later leaves the configuration, it is then treated as removed
+   * rather than as still joining.
    */
   void recordMembers(Deadline deadline) {
     Membership membership = replicator.membership();
@@ -223,9 +226,9 @@ public final class MemberRegistrar {
   }
 
   /**
-   * Throws {@code RequestException} if the peer is a witness that cannot be admitted, either
-   * because the cluster holds no elections or because too few members with data would be left to
-   * become the leader.
+   * Throws {@code RequestException} if the peer is a witness (a voter without data) that cannot be
+   * admitted. A witness is rejected if the cluster holds no elections, or if too few members with
+   * data would be left to become the leader.
    */
   void checkWitness(Identity peer) {
     if (!peer.getIntendedRole().equals(WITNESS)) {

@@ -134,7 +134,7 @@ public final class MembershipAdmin {
     MembershipChanger.requireLeader(replicator);
     requireVotingReplicas();
     setIntendedRole(peer.id(), "voter", deadline);
-    var _ = awaitCaughtUp(peer.id(), deadline); // if not, promoteNow reports the reason
+    var _ = awaitCaughtUp(peer.id(), deadline); // on timeout, promoteNow reports the reason
     reconciler.promoteNow(peer.id(), deadline);
     return reply(peer.name(), start, peer.name() + " is a voter");
   }
@@ -176,7 +176,9 @@ public final class MembershipAdmin {
   public MembershipReply remove(PeerAddress peer, boolean force, Deadline deadline) {
     long start = System.nanoTime();
     MembershipChanger.requireLeader(replicator);
-    // If this leader fails midway, the next leader must know that the peer was a member.
+    // First record in the member registry that the peer has finished joining. If this leader fails
+    // during the removal, the next leader then treats the peer as removed rather than as still
+    // joining.
     registration.recordMembers(deadline);
     reconfiguration.change(
         "removing " + peer.name(),

@@ -40,7 +40,10 @@ public final class MembershipReconciler implements AutoCloseable {
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(35);
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
-  /** The log deduplication key for messages that are not about a peer. No peer ID is empty. */
+  /**
+   * The key under which repeated log messages are suppressed if they concern no particular peer.
+   * It cannot collide with a peer ID, which is never empty.
+   */
   private static final String THIS_NODE = "";
 
   private record Expected(PeerAddress peer, Deadline until) {}
@@ -62,8 +65,8 @@ public final class MembershipReconciler implements AutoCloseable {
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
   /**
-   * The last term in which {@link MemberRegistrar#recordIntendedVoters} ran. Accessed only by the
-   * reconciler thread.
+   * The last leader term in which this node marked the members as intended voters in the member
+   * registry. Accessed only by the reconciler thread.
    */
   private long votersRecordedTerm;
 
@@ -116,7 +119,8 @@ public final class MembershipReconciler implements AutoCloseable {
         busy = tick();
         logDeduplicator.forget(THIS_NODE);
       } catch (RequestException e) {
-        // Leadership, the quorum or the local state was lost midway; the next round retries.
+        // This node lost leadership, its quorum or access to its state during reconciliation. The
+        // next round retries.
         LOG.debug("membership reconciliation was interrupted: {}", e.getMessage());
         busy = true;
       } catch (StorageException e) {
@@ -155,9 +159,9 @@ public final class MembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * Records in the member registry that the members should be voters, if the current epoch elects
-   * its leader. This runs only once per term, so that it does not undo a later demotion by an
-   * operator.
+   * Marks the members as intended voters in the member registry if the cluster elects its leader.
+   * This runs only once per leader term, so that an operator's later demotion of a member is not
+   * undone.
    */
   private void recordIntendedVoters() {
     long term = replicator.leadership().term();

@@ -88,25 +88,25 @@ public final class PeerHealth {
   }
 
   /**
-   * Returns whether the peer is responsive, has stored the current configuration entry, and is
-   * close to the commit index. That entry is newer than both the peer's admission and this leader's
-   * election, so the peer has every write acknowledged before then. Checking only the lag would
-   * accept an empty peer while the log is short.
+   * Returns whether the peer is responsive, is close to the commit index, and has stored the log
+   * entry with the current Raft configuration. That entry follows both the peer's admission and
+   * this leader's election, so the peer has every write acknowledged before those events. Checking
+   * only the lag would accept a peer with no data while the log is short.
    */
   public boolean isCaughtUp(String id) {
     return isResponsive(id)
         && (id.equals(replicator.self())
-            // Read the match index before the configuration index, because an election resets the
-            // match index first.
+            // Read the peer's match index before the index of the Raft configuration entry. A
+            // concurrent election resets the match index before it changes the configuration
+            // index.
             || replicator.matchIndex(id) >= replicator.configurationIndex())
         && lagEntries(id) <= CAUGHT_UP_ENTRIES;
   }
 
   /**
-   * Queries the peer and returns whether it has applied the current configuration entry. This is
-   * false for a peer that is still installing a checkpoint, even if its log already continues from
-   * there, and for a peer that was wiped after acknowledging all entries. Blocks for up to one
-   * second.
+   * Asks the peer whether it has applied the log entry with the current Raft configuration. The
+   * match index alone cannot show this, because the peer may still be installing a snapshot, or
+   * may have been wiped after acknowledging the entry. Blocks for up to one second.
    */
   boolean hasApplied(String id) {
     try {
@@ -160,9 +160,9 @@ public final class PeerHealth {
   }
 
   /**
-   * Returns whether a different identity with the peer's name responds at the peer's address. A
-   * node with a different name proves nothing, because the peer may have moved. Blocks for up to
-   * one second.
+   * Returns whether the peer's data directory was wiped, as shown by a node with the same name but
+   * a new ID responding at the peer's address. A node with a different name proves nothing,
+   * because the peer may have moved. Blocks for up to one second.
    */
   boolean isWiped(PeerAddress peer) {
     boolean nameUnknown = peer.name().equals(peer.id());
@@ -185,15 +185,16 @@ public final class PeerHealth {
   }
 
   /**
-   * Sends a Hello request to the address. Returns empty if no response arrives within one second.
+   * Sends a Hello (discovery) request to the address. Returns empty if no response arrives within
+   * one second.
    */
   public Optional<HelloReply> hello(String address) {
     return sendHello(address, false);
   }
 
   /**
-   * Sends a Hello request like {@link #hello}, and also invites a node that has no group yet to
-   * join this cluster.
+   * Sends a discovery request like {@link #hello}. If the receiver belongs to no cluster yet, the
+   * request also invites it to join this one.
    */
   Optional<HelloReply> invite(String address) {
     return sendHello(address, true);

@@ -39,7 +39,10 @@ final class VersionMonitor {
     return versions.usable();
   }
 
-  /** Discards the negotiated version. Called periodically while this node is not the leader. */
+  /**
+   * Discards the log entry format version that was negotiated with the members. Called
+   * periodically while this node is not the leader.
+   */
   void reset() {
     versions.reset();
     logDeduplicator.clear();
@@ -58,8 +61,8 @@ final class VersionMonitor {
       if (peer.id().equals(replicator.self())) {
         continue;
       }
-      // Wait for unresponsive members too, because one may come back running an older Quorate
-      // release.
+      // Do not start using a newer log entry format while a member is unresponsive, because that
+      // member may come back running an older Quorate release.
       Optional<HelloReply> response =
           health.isResponsive(peer.id()) ? health.hello(peer.grpc()) : Optional.empty();
       if (response.filter(reply -> reply.getSelf().getNodeId().equals(peer.id())).isEmpty()) {

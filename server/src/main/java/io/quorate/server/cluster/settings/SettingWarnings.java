@@ -32,7 +32,8 @@ public final class SettingWarnings {
   private final Supplier<Optional<ReplicationModeStatus>> writeQuorum;
   private final Supplier<Optional<ReplicatedSettings>> replicated;
 
-  // Only touched by the thread that calls logChanges().
+  // The warnings that have already been logged. Accessed only by the thread that calls
+  // logChanges().
   private final Set<String> logged = new HashSet<>();
   private List<String> previous = List.of();
 
@@ -57,8 +58,8 @@ public final class SettingWarnings {
   }
 
   /**
-   * Returns a warning for each configured setting that is not in effect, including the command that
-   * changes it. Thread-safe.
+   * Returns a warning for each configured setting that is not in effect. Each warning names the
+   * CLI command that would apply the setting. Thread-safe.
    */
   public List<String> current() {
     List<String> warnings = new ArrayList<>();
@@ -157,8 +158,8 @@ public final class SettingWarnings {
   }
 
   /**
-   * Checks the replicated settings, which come from the leader's configuration; see {@link
-   * SettingsPublisher}.
+   * Adds a warning for each cluster-wide setting whose local value differs from the leader's
+   * value, which is the one in effect. See {@link SettingsPublisher}.
    */
   private void checkReplicated(ReplicatedSettings effective, List<String> warnings) {
     if (replicator.leadership().isLeader()) {

@@ -29,8 +29,9 @@ public final class SettingsPublisher implements AutoCloseable {
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The maximum number of results stored per session. The Java client can have 4,096 unacknowledged
-   * results and 10,000 requests in flight; the rest is headroom.
+   * The maximum number of write results that are stored per client session to deduplicate retries.
+   * The Java client can have 4,096 unacknowledged results and 10,000 requests in flight; the rest
+   * is headroom.
    */
   private static final int MAX_SESSION_RESULTS = 16_384;
 

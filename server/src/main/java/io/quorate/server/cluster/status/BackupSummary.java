@@ -8,7 +8,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/** Combines the reports of the nodes' backup schedules into the cluster's status. */
+/** Merges the nodes' reports on their scheduled backups into the cluster status. */
 final class BackupSummary {
   /**
    * A backup is overdue when the latest one is older than this multiple of the backup interval. The

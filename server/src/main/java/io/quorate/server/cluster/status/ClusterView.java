@@ -87,8 +87,9 @@ record ClusterView(
   }
 
   /**
-   * Returns the live voters that also responded to this node. This excludes a voter that has only
-   * just failed, which the leader still considers live.
+   * Returns the voters that acknowledge the leader's entries and also responded to this node's
+   * status request. This excludes a voter that failed so recently that the leader has not noticed
+   * yet.
    */
   Set<String> respondingVoters() {
     Set<String> live = liveVoters();
@@ -146,7 +147,10 @@ record ClusterView(
         : Math.min(tolerance, spare(membership.previousVoters(), live));
   }
 
-  /** Returns how many more members may fail before writes stop, if these voters are live. */
+  /**
+   * Returns how many more members can fail before the cluster stops accepting writes, given the
+   * set of live voters.
+   */
   int tolerance(Set<String> live) {
     int majority = majorityTolerance(membership, live);
     return replication()
@@ -318,8 +322,8 @@ record ClusterView(
 
   /**
    * Returns a warning for each voter whose configured replication mode differs from the leader's.
-   * In the first epoch, each elected leader uses its own configuration, so a failover would change
-   * the mode.
+   * Until the cluster has persisted a replication mode, each elected leader uses its own
+   * configuration, so a failover would change the mode.
    */
   private List<String> modeAfterFailover() {
     Optional<NodeStatus> leader = leader().filter(it -> it.getReplication().getAutoFailover());
@@ -379,9 +383,9 @@ record ClusterView(
   }
 
   /**
-   * Returns the names of the likely next leaders, best first, assuming that the leader fails and
-   * the logs are equally long. The list is empty if the other voters are not a majority or the
-   * primary is appointed.
+   * Returns the names of the voters that are most likely to be elected if the leader fails, best
+   * first, assuming equally long logs. The list is empty if the remaining voters are not a
+   * majority or if automatic failover is disabled.
    */
   private List<String> successors() {
     Set<String> others = respondingVoters();
@@ -426,9 +430,9 @@ record ClusterView(
   }
 
   /**
-   * Returns the member's status with its lag and the leader's reason for any pending membership
-   * change. The lag is measured against the leader's commit index, or against the highest known
-   * commit index if there is no leader.
+   * Returns the member's status with two additions: its replication lag, and the reason why any
+   * pending membership change for it has not completed. The lag is measured against the leader's
+   * commit index, or against the highest known commit index if there is no leader.
    */
   private NodeStatus withLag(PeerAddress peer, NodeStatus reported) {
     NodeStatus reference =

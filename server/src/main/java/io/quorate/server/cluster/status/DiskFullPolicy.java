@@ -11,14 +11,15 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Decides whether the leader must reject writes that grow the data. It must when the reachable
- * voters with free disk space are no longer a majority. A single full disk affects only that node,
- * which leaves the group when it runs out of space while the others continue.
+ * Decides whether the leader must reject writes that increase the data size. Such writes are
+ * rejected when the reachable voters with free disk space are no longer a majority. A single full
+ * disk affects only that node, which stops replicating while the others continue.
  */
 public final class DiskFullPolicy {
   /**
-   * The number of polls between queries of the cluster's disk status, for each level of local free
-   * space. The fuller the local disk, the more often the other members are checked.
+   * How many calls to {@link #poll} pass between queries of the other members' disk space, for
+   * each level of local free space. The fuller the local disk, the more often the other members
+   * are checked.
    */
   private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);
@@ -27,7 +28,10 @@ public final class DiskFullPolicy {
   private final Supplier<DiskSpace> space;
   private volatile Optional<String> rejectionReason = Optional.empty();
 
-  /** The number of polls since this node became the leader. Accessed only by the polling thread. */
+  /**
+   * The number of calls to {@link #poll} since this node became the leader. Accessed only by the
+   * polling thread.
+   */
   private int polls;
 
   /**

@@ -6,10 +6,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Reports whether the CPU load of the machine or container is high. The thresholds for entering and
- * leaving the high state differ, because callers reduce their work under high load, which would
- * otherwise make the result oscillate. The load is sampled at most once every {@value
- * #INTERVAL_NANOS} ns. Not thread-safe.
+ * Reports whether the CPU load of the machine or container is high. The check uses hysteresis:
+ * callers reduce their work under high load, so a single threshold would make the result
+ * oscillate. The load is sampled at most once every {@value #INTERVAL_NANOS} ns. Not thread-safe.
  */
 final class CpuLoad {
   /** The utilization of all CPUs, from 0 to 1, at which the load becomes high. */

@@ -102,9 +102,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * Starts the JIT warm-up on a new thread.
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
-   * @param useful whether the node would benefit from a warm-up and has disk capacity for it. It is
-   *     checked just before the warm-up begins, and also before waiting for idle CPUs, because
-   *     sampling the CPU load here would distort the samples that a leader takes
+   * @param useful whether the node would benefit from a warm-up and has disk capacity for one.
+   * This is checked just before the warm-up begins. It is also checked before waiting for idle
+   * CPUs, because that wait would distort a leader's own CPU load measurements
    */
   public static FailoverJitWarmup start(Path directory, BooleanSupplier useful) {
     long extra = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
@@ -250,7 +250,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
     }
   }
 
-  /** Requests that the warm-up stop, and returns immediately. */
+  /** Asks the JIT warm-up to stop, without waiting for it to finish. */
   public void cancel() {
     stopping.countDown();
   }
@@ -284,7 +284,10 @@ public final class FailoverJitWarmup implements AutoCloseable {
     }
   }
 
-  /** An empty, constant topology, because the warm-up client needs no discovery. */
+  /**
+   * A fixed, empty cluster topology. The client that is used for JIT warm-up does not need to
+   * discover other nodes.
+   */
   private record StaticTopology() implements TopologySource {
     @Override
     public Topology current() {

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delays the warm-up while the CPUs are busy, so that real work has priority. The delay is bounded,
- * because a cluster that is busy from the start also needs a fast first failover. Not thread-safe.
+ * Delays the JIT warm-up of the failover code while the CPUs are busy, so that real work has
+ * priority. The delay is bounded, because a cluster that is always busy also needs its first
+ * failover to be fast. Not thread-safe.
  */
 final class WarmupThrottle {
   /** The interval over which the CPU load is measured. */

@@ -13,7 +13,10 @@ import io.quorate.server.request.write.Proposer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs the digest comparisons and scrubs that verify that all members have the same data. */
+/**
+ * Runs the checks that verify that all members have the same data: comparisons of data digests
+ * between members, and scrubs (full scans of the stored data).
+ */
 final class ConsistencyChecks {
   private static final Duration COMPARE_TIMEOUT = Duration.ofSeconds(30);
 

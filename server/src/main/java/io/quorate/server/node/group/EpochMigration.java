@@ -48,13 +48,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * The new epoch is recorded in node.json before the migration starts. During the migration, this
- * node may have discarded its old entries without having any from the new epoch, and a concurrent
- * promotion must still learn that the new epoch exists.
+ * The new epoch (the tenure of a primary) is recorded in node.json before the migration starts.
+ * During the migration, this node may have discarded its old log entries and not yet received any
+ * from the new primary. A concurrent promotion must still be able to learn from this node that the
+ * new epoch exists.
  */
 /**
- * Migrates a node's log and state from an earlier epoch to the next one. Runs while the group is
- * closed.
+ * Brings a node's log and data in line with a newly promoted primary, when the node moves from one
+ * epoch (the tenure of a primary) to a later one. Runs while the Raft group is closed.
  */
 public final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);
@@ -79,7 +80,8 @@ public final class EpochMigration {
     EpochHistory history = next.lineage();
     GroupSpec former = directory.formerGroup().orElse(null);
     if (history != null && former != null) {
-      // A previously staged checkpoint would otherwise replace this state when the group opens.
+      // Discard any downloaded snapshot that contains rolled-back entries. It would otherwise
+      // replace the local data when the Raft group opens.
       CheckpointFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
       OfflineLogEditor.repairTail(groupDirectory.log());
       boolean isFirstPrimary = history.founding().primary().equals(directory.nodeId());
@@ -93,14 +95,15 @@ public final class EpochMigration {
   }
 
   /**
-   * Starts the new epoch as its first primary, keeping all local data. Returns the position at
-   * which that data ends.
+   * Prepares this node's files for its own promotion to primary, keeping all local data. Returns
+   * the log position at which that data ends.
    */
   private static TermIndex startEpoch(GroupDirectory groupDirectory, GroupSpec former)
       throws IOException {
     TermIndex logged = OfflineLogEditor.end(groupDirectory.log());
-    // The state machine can be ahead of the log only if it was installed from a checkpoint. In all
-    // other cases, avoid opening it here, because that would prolong the write outage.
+    // The state machine can be ahead of the log only if it was installed from a snapshot. In all
+    // other cases, avoid opening the state machine here, because writes are unavailable until the
+    // promotion finishes.
     TermIndex applied =
         Files.exists(groupDirectory.installedCheckpoint())
             ? applied(groupDirectory)
@@ -114,17 +117,18 @@ public final class EpochMigration {
   }
 
   /**
-   * Returns whether the state machine's applied position belongs to the history of epoch {@code
-   * former}. If not, the data is a backup from a different history: the node stopped after
-   * installing the backup but before deleting the old log.
+   * Returns whether the last entry that the state machine applied belongs to the log of the epoch
+   * that this node is leaving. If not, the state machine contains a restored backup, and the node
+   * stopped after installing the backup but before deleting the old log.
    */
   private static boolean isInHistory(GroupSpec former, TermIndex applied) {
     return former.lineage() == null || former.lineage().containsEntry(applied);
   }
 
   /**
-   * Joins the new epoch as a replica. The node keeps the log prefix that it shares with the epoch,
-   * or installs a state from that epoch. Returns the position at which the local data then ends.
+   * Prepares this node's files for following a newly promoted primary. The node keeps the log
+   * prefix that it shares with that primary, or else replaces its data with a snapshot. Returns
+   * the log position at which the local data then ends.
    */
   private static TermIndex joinEpoch(
       NodeContext node,
@@ -136,8 +140,8 @@ public final class EpochMigration {
       throws IOException {
     TermIndex split = history.forkPoint(former).orElseThrow();
     TermIndex applied = applied(groupDirectory);
-    // Check whether the local data is still that of the former epoch. It is not if the node
-    // stopped after installing the new data but before deleting the old log.
+    // Check whether the local data still dates from before the promotion. A previous attempt may
+    // have installed the new data and then stopped before deleting the old log.
     boolean isOldState =
         TermHistory.epochOf(applied.term()) <= former.epoch() || !history.containsEntry(applied);
     boolean inHistory = isInHistory(former, applied);
@@ -147,8 +151,8 @@ public final class EpochMigration {
       saveRolledBackWrites(node, groupDirectory, former, next, split);
     }
     if (history.restored()) {
-      // A node must have the complete backup before it discards entries in favor of it, because
-      // there may be no other copy.
+      // When restoring a backup, the node must have the complete backup before it discards its own
+      // log entries, because there may be no other copy.
       Predicate<TermIndex> isComplete = inHistoryFrom(history, history.startPosition());
       if (!isComplete.test(applied)) {
         applied = replaceState(node, groupDirectory, next, isComplete, resources);
@@ -170,8 +174,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Returns a predicate that accepts a state's position if it is part of the epoch's history and
-   * not before the given minimum.
+   * Returns a predicate that tests whether a snapshot is usable, given its last log position. The
+   * position must be part of the new primary's log and must not precede {@code min}.
    */
   private static Predicate<TermIndex> inHistoryFrom(EpochHistory history, TermIndex min) {
     return end -> history.containsEntry(end) && end.compareTo(min) >= 0;
@@ -182,9 +186,10 @@ public final class EpochMigration {
   }
 
   /**
-   * Saves the writes after {@code split} to rollback files. Log entries beyond the state are first
-   * applied to a copy of the state, because the on-disk state of a killed node is older than its
-   * last writes. A witness can record only the operations, not their effect on keys.
+   * Saves the writes after the log position {@code split}, which the cluster has rolled back, to
+   * files that the operator can inspect. After a crash, the data on disk may lack the last writes,
+   * so the remaining log entries are first applied to a copy of the data. A witness has no data,
+   * so it saves only the operations and not their effect on keys.
    */
   private static void saveRolledBackWrites(
       NodeContext node,
@@ -222,8 +227,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Replaces the local state with a downloaded backup if a suitable one exists, and otherwise with
-   * another member's checkpoint. Returns the position of the new state.
+   * Replaces the local data with a downloaded backup if a suitable one exists, and otherwise with
+   * a snapshot from another member. Returns the last log position that the new data covers.
    */
   private static TermIndex replaceState(
       NodeContext node,
@@ -290,8 +295,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Reads the node's log position, members and in-sync sets from disk for a promotion, while the
-   * group is closed.
+   * Reads the information that a promotion needs from this node (its log position, the members and
+   * the in-sync sets) from disk. Used while the Raft group is closed.
    */
   public static PromotionParticipant.ParticipantState participantState(
       DataDirectory directory, GroupSpec group) throws IOException {
@@ -343,8 +348,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Returns the end of the log, excluding entries from an abandoned epoch that the node has not
-   * discarded yet.
+   * Returns the last position in the log, ignoring entries that a promotion has rolled back but
+   * that this node has not deleted yet.
    */
   private static TermIndex effectiveEnd(TermIndex end, DataDirectory directory, GroupSpec group) {
     EpochHistory history = group.lineage();

@@ -170,14 +170,17 @@ public final class Group implements AutoCloseable {
         .join();
   }
 
-  /** Returns whether the consistency check has found that the leader's data is incorrect. */
+  /**
+   * Returns whether the consistency check, which compares the members' data, has found that the
+   * leader's copy is incorrect.
+   */
   public boolean isLeaderWrong() {
     return checks.checker.isLeaderWrong();
   }
 
   /**
-   * Downloads a checkpoint from another member. The checkpoint replaces this node's data the next
-   * time the group is opened. Blocks; the node keeps serving its existing data in the meantime.
+   * Downloads a snapshot from another member. The snapshot replaces this node's data the next time
+   * the Raft group is opened. Blocks; the node keeps serving its existing data in the meantime.
    *
    * @param source the member's gRPC address, as host:port
    */
@@ -245,7 +248,7 @@ public final class Group implements AutoCloseable {
   }
 
   /**
-   * Enters a later epoch without reopening the group. {@link
+   * Switches to the epoch of a newly promoted primary without reopening the Raft group. {@link
    * GroupPromotionParticipant#canContinueIn} must have returned true for that epoch.
    */
   public void continueIn(GroupSpec next) throws IOException {

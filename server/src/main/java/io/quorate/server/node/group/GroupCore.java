@@ -161,8 +161,9 @@ final class GroupCore {
                 config.election().fastFailover(),
                 witness ? ElectionPriority.WITNESS : config.election().priority(),
                 LoggerFactory.getLogger(FastFailover.class)));
-    // After a promotion, the log entry format that was introduced with promotions is safe to use,
-    // because every node that can take part in a promotion supports it.
+    // Once any promotion has taken place, the log entry format that was released together with the
+    // promotion feature is safe to use. Every node that can take part in a promotion supports that
+    // format.
     this.versions =
         new LogEntryVersions(
             () ->
@@ -219,7 +220,10 @@ final class GroupCore {
     emptyStateListener = listener;
   }
 
-  /** Returns the sequence number of the last applied operation, or 0 while the state is closed. */
+  /**
+   * Returns the sequence number of the last applied operation, or 0 while the state machine is
+   * closed.
+   */
   long operations() {
     return state.query(Engine::operations).orElse(0L);
   }
@@ -237,7 +241,10 @@ final class GroupCore {
     state.halt(reason + ". " + DivisionSupervisor.RESYNC_ADVICE);
   }
 
-  /** Runs a task on the ticker thread until the group is closed. The task must not block. */
+  /**
+   * Runs a task periodically on the node's shared timer thread until the Raft group is closed. The
+   * task must not block.
+   */
   void onTick(PeriodicTask.Task task) {
     resources.add(ticker.register(task));
   }

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives up leadership, whether on request, at shutdown or because of a fault, and exchanges the
- * announcements of such changes with the other members. Thread-safe.
+ * Makes this node give up leadership on request, at shutdown or after a fault. It also notifies
+ * the other members when this node steps down, and receives their notifications. Thread-safe.
  */
 final class GroupLeadership implements StepDownAnnouncer {
   private static final Logger LOG = LoggerFactory.getLogger(GroupLeadership.class);
@@ -69,8 +69,9 @@ final class GroupLeadership implements StepDownAnnouncer {
   }
 
   /**
-   * Halts this node because its data is wrong, after transferring leadership if it is the leader.
-   * Returns false without halting if the transfer fails.
+   * Halts this node because a consistency check found its data to be incorrect. If this node is
+   * the leader, it transfers leadership first, and returns false without halting if the transfer
+   * fails.
    */
   boolean haltForWrongData(String reason) {
     if (!transfer.tryStepDown("differs", core.config.election().transferTimeout())) {

@@ -19,11 +19,11 @@ public final class GroupManager implements AutoCloseable {
   /** The resources of all groups, including groups that are still being opened. */
   private final CloseableStack allResources = new CloseableStack();
 
-  /** The resources of the checkpoint download, if any, for the group that is being opened. */
+  /** The resources of the snapshot download, if any, for the Raft group that is being opened. */
   private volatile CloseableStack download = new CloseableStack();
 
   /**
-   * Cancels the checkpoint download, if any, that is blocking a call to {@link #open(NodeContext,
+   * Cancels the snapshot download, if any, that is blocking a call to {@link #open(NodeContext,
    * GroupSpec)}.
    */
   public void stopCopying() {
@@ -65,7 +65,8 @@ public final class GroupManager implements AutoCloseable {
   }
 
   /**
-   * Returns the source of the group's checkpoints, or empty if the group is not open on this node.
+   * Returns the source of the snapshots that other members can download for a Raft group, or empty
+   * if that group is not open on this node.
    */
   public Optional<CheckpointServer.Origin> checkpoints(String groupId) {
     return find(groupId).map(group -> group.storage.checkpoints);

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Performs the steps of a promotion on this node's group. While the group is closed, its log and
- * state are read from the data directory instead.
+ * Handles this node's part in the promotion of a node to primary. If the local Raft group is
+ * closed, the information that the promotion needs is read from the data directory instead.
  */
 public final class GroupPromotionParticipant implements PromotionParticipant {
   /** The reason reported for why a witness cannot become the primary. */
@@ -36,10 +36,13 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     /** Returns the open group, or empty if no group is open. Thread-safe. */
     Optional<Group> current();
 
-    /** Implements {@link PromotionParticipant#enter}. */
+    /**
+     * Opens the Raft group in the given epoch (the tenure of a primary), or switches the open
+     * group to that epoch. See {@link PromotionParticipant#enter}.
+     */
     void enter(GroupSpec group) throws IOException;
 
-    /** Implements {@link PromotionParticipant#leave}. */
+    /** Closes the Raft group on this node. See {@link PromotionParticipant#leave}. */
     void leave();
   }
 
@@ -91,8 +94,8 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     GroupCore core = group.core;
     RatisGroup replicator = core.replicator;
     core.memberCache.refresh();
-    // Read the applied position before the log end, so that it is never beyond that end. A replica
-    // may not have applied all committed entries yet.
+    // Read the applied position before the end of the log, so that the applied position is never
+    // the greater of the two. A replica may not have applied all committed entries yet.
     TermIndex applied = core.state.applied();
     TermIndex highWatermark = core.isLeader() ? applied : replicator.log().committed();
     TermIndex end = replicator.log().end();
@@ -120,8 +123,9 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   }
 
   /**
-   * Returns a copy of this node's promotion state with the replication mode added to its in-sync
-   * sets. When leaders are elected, the log does not record the mode, but the next epoch needs it.
+   * Adds the current replication mode to the state that this node reports to a promotion
+   * coordinator. With automatic failover, the log does not record the replication mode, but the
+   * new primary needs to know it.
    */
   private ParticipantState withMode(ParticipantState local) {
     EffectiveMode mode = EffectiveMode.elected(config.replication(), local.group());
@@ -168,7 +172,10 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     }
   }
 
-  /** Returns whether the replica has stored, and this node has applied, the entire log. */
+  /**
+   * Returns whether the replica has stored this node's entire log, and this node has applied all
+   * of that log.
+   */
   private static boolean isCaughtUp(GroupCore core, String replica) {
     long end = core.replicator.log().end().index();
     return (replica.equals(core.replicator.self()) || core.replicator.matchIndex(replica) >= end)
@@ -186,8 +193,9 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   }
 
   /**
-   * Returns whether a leader is known or this node can wait for one, as it can once it has applied
-   * an entry of the current epoch. Also returns true while the group is closed.
+   * Returns whether a leader is known or can be expected without another promotion. A leader can
+   * be expected once this node has applied an entry of the current epoch. Also returns true while
+   * the Raft group is closed.
    */
   @Override
   public boolean hasLeader() {
@@ -196,8 +204,8 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
       return true;
     }
     RatisGroup replicator = core.replicator;
-    // A voter with a damaged log cannot start an election, so instead of waiting for a leader it
-    // attempts a lossless promotion.
+    // A voter with a damaged log may not start an election, so waiting might never produce a
+    // leader. In that case the voter attempts a promotion without data loss instead.
     boolean blocked =
         replicator.logDamage().isPresent()
             && replicator.membership().voters().contains(replicator.self());

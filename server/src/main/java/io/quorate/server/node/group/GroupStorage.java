@@ -20,11 +20,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
-/** Flushes the state, purges the log, and serves and downloads checkpoints. */
+/**
+ * Manages a Raft group's storage: it flushes the state machine to disk, purges the Raft log, and
+ * serves and downloads snapshots.
+ */
 final class GroupStorage {
   private static final Duration PURGE_INTERVAL = Duration.ofSeconds(2);
 
-  /** The source of checkpoints for members that need entries which the log no longer has. */
+  /** The source of snapshots for members that need entries that have been purged from the log. */
   final CheckpointServer.Origin checkpoints;
 
   private final GroupCore core;
@@ -91,7 +94,10 @@ final class GroupStorage {
             durable -> log.purgeableIndex(durable, retention.purgeableUpTo())));
   }
 
-  /** Implements {@link Group#copyFrom}. */
+  /**
+   * Downloads a snapshot from the member at the given address to replace this node's data. See
+   * {@link Group#copyFrom}.
+   */
   void copyFrom(String source) throws IOException, InterruptedException {
     StagedCheckpoint fetched;
     try {
@@ -99,8 +105,8 @@ final class GroupStorage {
     } catch (ExecutionException e) {
       throw new IOException(String.valueOf(e.getCause()), e);
     }
-    // A leader must keep its data, because the copy lacks the writes acknowledged since it was
-    // made.
+    // If this node became the leader during the download, it must keep its own data, because the
+    // downloaded snapshot lacks the writes acknowledged since the snapshot was taken.
     if (core.isLeader()) {
       CheckpointInstaller.delete(fetched);
       throw new IOException("this node has become the leader and keeps its data");
@@ -109,7 +115,7 @@ final class GroupStorage {
     if (copied < core.replicator.log().startIndex() - 1) {
       CheckpointInstaller.delete(fetched);
       throw new IOException(
-          "the log no longer reaches back to the copy because of heavy writes during the resync;"
+          "the log entries that follow the downloaded snapshot were purged because of heavy writes during the resync;"
               + " retry when the write load is lower");
     }
     core.recovery.markUnusable(

@@ -28,7 +28,8 @@ final class MemberHealth {
   private final ClusterApi cluster;
 
   /**
-   * The last time this node was seen as an active member of a group with a leader; 0 means never.
+   * The last time at which this node was an active member of the cluster and the cluster had a
+   * leader, or 0 if that has never been the case.
    */
   private volatile long lastContactNanos;
 

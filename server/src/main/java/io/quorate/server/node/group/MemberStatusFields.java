@@ -10,8 +10,8 @@ import io.quorate.status.NodeState;
 import java.util.Optional;
 
 /**
- * Adds the fields that each of the group's components reports, and any current problem, to this
- * node's status.
+ * Fills in this node's status with the fields that the Raft group's components report, and with
+ * any current problem.
  */
 record MemberStatusFields(GroupCore core, ConsistencyChecker checker) {
   /**

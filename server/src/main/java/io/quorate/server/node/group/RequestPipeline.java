@@ -27,7 +27,10 @@ import io.quorate.store.CorruptStateException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Builds the paths of client reads and writes, and decides whether writes are accepted. */
+/**
+ * Creates and connects the components that process client reads and writes, and decides whether
+ * writes are currently accepted.
+ */
 final class RequestPipeline {
   final DiskFullPolicy diskFullPolicy;
   final SearchIndexes indexes;
@@ -125,8 +128,9 @@ final class RequestPipeline {
   }
 
   /**
-   * Returns why the leader rejects writes, or empty if it accepts them. With automatic failover, an
-   * unmet sync quorum is not reported, because it does not mean that the leader needs recovery.
+   * Returns why the leader rejects writes, or empty if it accepts them. In sync mode with
+   * automatic failover, a shortage of replicas is not reported here, because the leader itself is
+   * healthy and needs no recovery.
    */
   Optional<WriteRejection> leaderWriteRejection() {
     return rejection(core.replicator.commitPolicy().primaryBlockedReason());

@@ -38,9 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the state machine's data at startup and after each checkpoint is installed. Before Ratis
- * starts, this class also ensures that there is no gap between the state and the log, because Ratis
- * would wait on such a gap indefinitely.
+ * Opens the state machine's data at startup and after each snapshot is installed. Before Ratis
+ * starts, this class also ensures that no entries are missing between the last applied entry and
+ * the start of the log, because Ratis would wait for them indefinitely.
  */
 public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateRecovery.class);
@@ -65,10 +65,10 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
   }
 
   /**
-   * Verifies the log and opens the state. If there is a gap between the state and the log, first
-   * fetches a checkpoint from the other members.
+   * Verifies the Raft log and opens the state machine's data. If entries are missing between the
+   * last applied entry and the start of the log, first fetches a snapshot from another member.
    *
-   * @throws StartupException if the log's metadata or the state is damaged
+   * @throws StartupException if the log's metadata or the state machine's data is damaged
    */
   static StateRecovery prepare(
       NodeConfig config, DataDirectory directory, GroupSpec group, CheckpointFetcher fetcher)
@@ -114,7 +114,8 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
         applied = closeGap(log, group, directory.nodeId());
       }
       recovery.repairMetadata(log, applied.compareTo(log.last()) > 0 ? applied : log.last());
-      // Ratis cannot append after a gap between the log and the state.
+      // Discard a log that ends before the last applied entry, because Ratis cannot append after a
+      // gap.
       if (!log.isEmpty() && log.last().index() < applied.index()) {
         LOG.info(
             "discarding the log, which ends at {}, before the state at {}",
@@ -129,9 +130,10 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
   }
 
   /**
-   * Repairs the log at process start, before a promotion or a change of epoch reads it.
+   * Repairs the Raft log at startup, before any promotion reads it.
    *
-   * @throws StartupException if the log's metadata is damaged, or both the log and the state are
+   * @throws StartupException if the log's metadata is damaged, or if both the log and the state
+   * machine's data are damaged
    */
   public static void recoverLog(DataDirectory directory, GroupSpec group) throws IOException {
     GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
@@ -143,8 +145,8 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
           }
         };
     try {
-      // Open the state machine's directory only if it exists. Opening would otherwise create it,
-      // which would prevent a new node from becoming a witness.
+      // Open the state machine's directory only if it exists, because opening creates it. A node
+      // that has this directory can no longer become a witness, which stores no data.
       if (repair(groupDirectory, group, applied).isEmpty()
           && Files.exists(groupDirectory.state())) {
         checkEmptyLog(groupDirectory, group, applied.get());
@@ -155,9 +157,9 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
   }
 
   /**
-   * Records that the Raft log was lost if it is empty although the state machine has applied
-   * entries. An empty log is valid if the state machine is also empty or was just installed from a
-   * checkpoint.
+   * Records that the Raft log was lost if the log is empty although the state machine has applied
+   * entries. An empty log is valid only if the state machine is also empty or was just installed
+   * from a snapshot.
    */
   private static void checkEmptyLog(GroupDirectory groupDirectory, GroupSpec group, long applied)
       throws IOException {
@@ -176,8 +178,9 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
           .repairSegments(
               () -> {
                 long index = applied.get();
-                // The repair may leave a log that ends before the last applied entry, so treat the
-                // state machine's data like an installed checkpoint.
+                // The repaired log may end before the last applied entry. Mark the state machine's
+                // data as if it had been installed from a snapshot, so that the short log is not
+                // mistaken for a lost one.
                 groupDirectory.markInstalled(index);
                 return index;
               });
@@ -240,9 +243,9 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
   }
 
   /**
-   * Fetches a checkpoint from another member to close the gap when the log starts after the end of
-   * the state, for example because the state directory was deleted. Returns the new applied
-   * position.
+   * Fetches a snapshot from another member when entries are missing between the last applied entry
+   * and the start of the log. This happens, for example, if the state machine's directory was
+   * deleted. Returns the new applied position.
    */
   private TermIndex closeGap(LogSummary log, GroupSpec group, String self) throws IOException {
     LOG.warn(
@@ -371,13 +374,19 @@ public final class StateRecovery implements CheckpointTransfer, Supplier<Engine>
     return new StateDirectory(groupDirectory.state()).unusableReason();
   }
 
-  /** Returns the index of the last installed checkpoint, or -1 if none was installed. */
+  /**
+   * Returns the last log index covered by the most recently installed snapshot, or -1 if none was
+   * installed.
+   */
   private static long installedIndex(GroupDirectory groupDirectory) throws IOException {
     Path mark = groupDirectory.installedCheckpoint();
     return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
   }
 
-  /** Closes the engine that was opened at startup, unless {@link #get} has already returned it. */
+  /**
+   * Closes the storage engine that was opened at startup, unless a caller of {@link #get} has
+   * already taken ownership of it.
+   */
   @Override
   public synchronized void close() {
     Engine engine = initialEngine;

@@ -49,7 +49,8 @@ final class AppendMonitor implements ServerInterceptor {
   }
 
   /**
-   * Clears the recorded mismatch and append failure.
+   * Clears the recorded log mismatch with the leader and the last failure to append the leader's
+   * entries.
    *
    * @param leader whether this node has become the leader, whose log matches by definition
    */

@@ -19,9 +19,10 @@ final class CommitNotifier {
   static final long MAX_DELAY_MS = 10;
 
   /**
-   * The initial number of commit notifications that use the short delay after a long delay has
-   * passed without a new entry to carry the commit index. The number doubles each time that
-   * happens, up to {@link #MAX_SHORT_DELAYS}.
+   * The minimum number of commit notifications for which the leader falls back to a short delay.
+   * The leader delays each notification in the hope that a new entry will carry the commit index,
+   * and falls back when a long delay passes without one. The number doubles with each fallback, up
+   * to {@link #MAX_SHORT_DELAYS}.
    */
   static final int MIN_SHORT_DELAYS = 16;
 
@@ -32,8 +33,8 @@ final class CommitNotifier {
   private long pendingSinceNanos;
 
   /**
-   * The time at which another thread first observed a commit that the follower has not been sent,
-   * or 0 if none has been observed since the last notification.
+   * The time at which the leader first noticed a commit index that it has not sent to the follower
+   * yet, or 0 if there is none. It is set by threads other than the log appender.
    */
   private volatile long observedNanos;
 
@@ -46,8 +47,9 @@ final class CommitNotifier {
   private int shortDelaysLeft = MIN_SHORT_DELAYS;
 
   /**
-   * Returns how long to wait for another entry before a commit is sent in an empty append. The
-   * appender can sleep this long after sending entries.
+   * Returns how long the leader waits for another entry to carry the new commit index, before it
+   * sends that index in an empty AppendEntries request. The replication thread can sleep this long
+   * after sending entries.
    */
   long delayMs() {
     return shortDelaysLeft > 0 ? MIN_DELAY_MS : MAX_DELAY_MS;
@@ -73,7 +75,8 @@ final class CommitNotifier {
         pendingIndex > notifiedIndex
             && commitIndex >= pendingIndex
             && nowNanos - pendingSinceNanos >= 1_000_000 * MIN_DELAY_MS;
-    // The long delay paid off: a short one would have sent an empty append before these entries.
+    // Waiting longer for new entries paid off: with the short delay, the leader would already have
+    // sent the commit index in an extra, empty request.
     if (hasEntries && outlastedShortDelay) {
       nextShortDelays = MIN_SHORT_DELAYS;
       shortDelaysLeft = 0;
@@ -82,8 +85,8 @@ final class CommitNotifier {
   }
 
   /**
-   * Records that an empty append is being sent only because a commit notification {@linkplain
-   * #isDue was due}.
+   * Records that the leader is sending an empty AppendEntries request only to tell the follower
+   * the new commit index (see {@link #isDue}).
    */
   void onEmptyAppendSent(long commitIndex) {
     if (shortDelaysLeft > 0) {

@@ -45,8 +45,8 @@ final class CommitTimeHistory {
   }
 
   /**
-   * Drops samples so that the gap between neighbors is at least 1/50 of their age. About 700
-   * samples then cover months.
+   * Thins out the commit index samples to bound memory use, so that the gap between neighboring
+   * samples is at least 1/50 of their age. About 700 samples then cover several months.
    */
   @GuardedBy("this")
   private void downsample(long now) {

@@ -24,7 +24,10 @@ final class DiskFence {
     return reason != null;
   }
 
-  /** Returns the reason the node is fenced, or empty if it is not. */
+  /**
+   * Returns the disk problem that currently bars this node from acting as the leader, or empty if
+   * there is none.
+   */
   Optional<String> reason() {
     return Optional.ofNullable(reason);
   }

@@ -30,8 +30,8 @@ interface DivisionLifecycle {
   boolean logIsFull();
 
   /**
-   * Returns the exception thrown while applying an entry since the last start, or null if there was
-   * none.
+   * Returns the exception that the state machine threw while applying a log entry, or null if it
+   * has thrown none since the local Raft member last started.
    */
   @Nullable Throwable applyFailure();
 

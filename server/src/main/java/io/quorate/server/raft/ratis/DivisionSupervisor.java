@@ -60,6 +60,7 @@ public final class DivisionSupervisor implements AutoCloseable {
   private final LongSupplier nanoTime;
   private @Nullable PeriodicTask thread;
 
+  // The time since which the local Raft member's role has disagreed with the Raft configuration.
   // Accessed only by the supervisor thread.
   private OptionalLong staleSince = OptionalLong.empty();
   private final RetryBackoff restartBackoff = new RetryBackoff();
@@ -211,7 +212,8 @@ public final class DivisionSupervisor implements AutoCloseable {
       long durable = state.durable().index(); // read first: stop() closes the state
       stop("disk_full");
       if (repeated || !hasSpace.getAsBoolean()) {
-        // Keep the last durable entry, because an empty log would be mistaken for corruption.
+        // Keep the last durably applied entry in the log, because startup would mistake an empty
+        // log for corruption.
         deletableLogIndex = durable - 1;
       }
     } else if (isRemoved()) {
@@ -289,8 +291,9 @@ public final class DivisionSupervisor implements AutoCloseable {
     boolean voter = membership.voters().contains(replicator.self());
     boolean learner = membership.learners().contains(replicator.self());
     return switch (replicator.leadership().role()) {
-      // The local Raft member started with a configuration that did not include this node, and has
-      // since received one that does through a full sync.
+      // The local Raft member started without a role, because its Raft configuration did not
+      // include this node. It has since installed a snapshot whose configuration does include this
+      // node.
       case NONE -> (voter || learner) && division.isStarting();
       case LEARNER -> voter;
       case LEADER, FOLLOWER, CANDIDATE -> learner;
@@ -341,7 +344,7 @@ public final class DivisionSupervisor implements AutoCloseable {
     private boolean paused;
     private long nextMs = INITIAL_DELAY_MS;
 
-    /** Records a failed attempt and starts the next delay. */
+    /** Records a failed attempt and starts the backoff delay before the next retry. */
     void onFailure(long nowNanos) {
       endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(nextMs);
       paused = true;

@@ -25,7 +25,7 @@ final class ElectionBackoff {
 
   private static final Logger LOG = LoggerFactory.getLogger(ElectionBackoff.class);
 
-  // Accessed only by the polling thread.
+  // The Raft term seen at the previous poll. Accessed only by the polling thread.
   private long term = -1;
   private long commitIndexAtTermStart;
   private int termsWithoutProgress;

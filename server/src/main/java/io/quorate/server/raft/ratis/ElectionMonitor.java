@@ -20,7 +20,8 @@ public final class ElectionMonitor {
   private final VoteRecorder votes = new VoteRecorder();
   private final ElectionBackoff backoff = new ElectionBackoff();
 
-  // Accessed only by the ticker thread.
+  // The election timeout multiplier that was last passed to Ratis. Accessed only by the polling
+  // thread.
   private int appliedMultiplier = 1;
   private RaftServer.@Nullable Division scaledDivision;
 
@@ -49,8 +50,8 @@ public final class ElectionMonitor {
   }
 
   /**
-   * Updates the election timeouts, the leader history and the quorum check. Called every few
-   * milliseconds, always from the same thread.
+   * Adjusts the election timeouts, records leader changes, and checks whether a local leader is
+   * still in contact with a majority. Called every few milliseconds, always from the same thread.
    */
   void poll() {
     RaftServer.Division current = group.currentDivision();
@@ -72,8 +73,9 @@ public final class ElectionMonitor {
 
   private void scaleTimeouts(RaftServer.Division current, int multiplier) {
     ElectionTimeouts.setMultiplier(current, multiplier);
-    // Until a leader is known, Ratis uses separate timeouts for the first election. They are reset
-    // whenever the local Raft member restarts, so the multiplier must then be applied again.
+    // Until a leader is known, Ratis uses a separate pair of election timeouts. A restart of the
+    // local Raft member resets them, so the backoff multiplier must be applied again after each
+    // restart.
     if (multiplier != appliedMultiplier || !current.equals(scaledDivision)) {
       appliedMultiplier = multiplier;
       scaledDivision = current;

@@ -64,8 +64,9 @@ final class EntrySubmitter {
     if (current == null
         || fence.isRaised()
         || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
-      // This node's state changed after the leadership check above. The pending entries may have
-      // been failed just before this one was added, so fail it explicitly.
+      // This node's state changed after the leadership check above. That change fails all pending
+      // entries, but may have happened just before this entry was registered, so fail this entry
+      // explicitly.
       result.completeExceptionally(
           RequestException.unavailable(readiness.notReadyReason(now.term())));
     }
@@ -82,8 +83,9 @@ final class EntrySubmitter {
     if (onDisk == null || position == null) {
       return;
     }
-    // Runs on the log writer thread, which must not take any log lock. The log is never truncated
-    // while the entry's term is current.
+    // This callback runs on the log writer thread, which must not take any log lock. Checking the
+    // term is enough to know that the entry is still in the log, because a leader never truncates
+    // its log during its own term.
     Runnable written =
         () -> {
           if (!result.isDone()

@@ -16,15 +16,16 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Admits Raft requests only from the leader of this node's current epoch. While the gate is closed,
- * no node can append to the local log, not even this one, so the end of the log is fixed. The gate
- * is needed because Ratis compares only terms: it would follow a former primary that learned of a
- * later term and then elected itself in the next one. Thread-safe.
+ * Rejects Raft requests from any node other than the leader of the current epoch (the tenure of a
+ * primary). Ratis compares only terms, so it would follow a former primary that learned of a later
+ * term and then elected itself in the next one. During a promotion this class can also block all
+ * appends, including this node's own, which freezes the end of the log. Thread-safe.
  */
 final class EpochGate implements ServerInterceptor {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  // These fields are modified only under the write lock.
+  // The current epoch (the tenure of a primary). This field and the following ones are modified
+  // only under the write lock.
   private volatile GroupSpec epoch;
   private volatile boolean closed;
   private volatile boolean localAppendsBlocked;
@@ -73,7 +74,10 @@ final class EpochGate implements ServerInterceptor {
     return closed;
   }
 
-  /** Returns whether this node is barred from appending its own entries. */
+  /**
+   * Returns whether this node is barred from appending new entries to its own log, as it is during
+   * a promotion.
+   */
   boolean blocksLocalAppends() {
     return localAppendsBlocked;
   }
@@ -116,9 +120,9 @@ final class EpochGate implements ServerInterceptor {
   }
 
   /**
-   * Returns whether the candidate may become the leader of this epoch. An epoch starts from the log
-   * of its first primary, so the candidate must have that log: it must either be that primary or
-   * already have an entry from this epoch.
+   * Returns whether the candidate may become the leader in the current epoch. Each epoch starts
+   * from the log of the node that was promoted, and the candidate must have that log. So the
+   * candidate must either be the promoted node or already have an entry from this epoch.
    */
   private boolean mayLead(RequestVoteRequestProto candidate) {
     GroupSpec current = epoch;
@@ -165,8 +169,8 @@ final class EpochGate implements ServerInterceptor {
   }
 
   /**
-   * A gRPC server call that drops all further responses once it has been rejected because of the
-   * sender's epoch.
+   * A gRPC server call that can be rejected when the sender is not the leader of the current
+   * epoch. After the rejection, all further responses on the call are dropped.
    */
   private static final class RejectableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private volatile boolean finished;

@@ -18,19 +18,23 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 
-/** Rewrites Ratis' files so that the Raft log of a finished epoch can be used in the next epoch. */
+/**
+ * Rewrites Ratis' files after a promotion, so that the existing Raft log can be reused under the
+ * new primary.
+ */
 public final class EpochLogMigration {
   private static final int SEGMENT_BYTES = 1 << 20;
 
   private EpochLogMigration() {}
 
   /**
-   * Writes Ratis' two metadata files for the next epoch, making its first primary the only voter
-   * and advancing the term beyond those of all earlier epochs. The log must be closed.
+   * Rewrites Ratis' two metadata files for a promotion. The new primary becomes the only voter,
+   * and the stored term is raised above all terms that earlier primaries used. The log must be
+   * closed.
    *
    * @param logDirectory the log directory; its entries are not modified
    * @param end the last position of the log or of the state machine
-   * @param isFirstPrimary whether this node is the first primary of the next epoch
+   * @param isFirstPrimary whether this node is the one being promoted
    */
   public static void prepare(
       Path logDirectory, GroupSpec next, TermIndex end, boolean isFirstPrimary) throws IOException {
@@ -40,9 +44,10 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Creates the log of an epoch that rolls the cluster back to an earlier state, such as a backup.
-   * Its first entry is identical on all members and appears in no earlier log. A member that has
-   * this entry therefore counts as more up to date than one that has only rolled-back entries.
+   * Creates a new Raft log after the cluster has been rolled back to an earlier state, such as a
+   * backup. The log's first entry is identical on all members and appears in no earlier log. A
+   * member that has this entry therefore counts as more up to date than one that has only
+   * rolled-back entries.
    *
    * @param logDirectory the log directory, which must contain no entries
    * @param end the position of the last entry applied to the earlier state
@@ -67,9 +72,9 @@ public final class EpochLogMigration {
    */
   static void writeConfiguration(
       Path logDirectory, GroupSpec next, TermIndex end, boolean startsAfterEnd) throws IOException {
-    // Ratis uses the configuration with the highest index, and discards those at or above the
-    // first entry it receives. The next entry from the first primary contains this same
-    // configuration.
+    // Choose the log index of the new Raft configuration. Ratis uses the configuration with the
+    // highest index, and discards any at or above the index of the first entry that it receives.
+    // That is harmless, because the new primary's first entry contains the same configuration.
     long index = Math.max(0, startsAfterEnd ? end.index() + 1 : end.index());
     DurableFiles.replace(
         logDirectory.resolve("raft-meta.conf"),
@@ -98,8 +103,9 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Returns a copy of the group that also includes the members found only in Ratis' stored
-   * configuration. Their addresses are used as their names.
+   * Returns a copy of the group specification that also includes any members listed only in Ratis'
+   * stored configuration. Ratis stores no node names, so these members are named after their
+   * addresses.
    */
   public static GroupSpec withMembers(Path logDirectory, GroupSpec group) throws IOException {
     RaftConfigurationProto stored =

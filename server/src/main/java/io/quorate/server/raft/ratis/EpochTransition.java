@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a running group from one epoch to the next during a promotion. It stops accepting entries
- * in the current epoch (seals it), enters the new epoch, and appends that epoch's first entry on
- * the new primary. The public methods run on the thread that executes the promotion step.
+ * Switches a running Raft group to a new epoch (the tenure of a primary) during a promotion. This
+ * node first stops accepting entries from the old primary, which is called sealing, and then
+ * enters the new epoch. On the new primary, this class also appends the epoch's first entry. The
+ * public methods run on the thread that handles the promotion request.
  */
 public final class EpochTransition {
   private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
@@ -46,8 +47,8 @@ public final class EpochTransition {
   private final RaftEvents events;
 
   /**
-   * The term in which this node appended the first entry of its epoch. Accessed only by the events
-   * thread.
+   * The Raft term in which this node, after its promotion to primary, appended the entry that
+   * starts its epoch. Accessed only by the Raft events thread.
    */
   private long epochStartTerm = -1;
 
@@ -81,10 +82,10 @@ public final class EpochTransition {
   }
 
   /**
-   * Seals this node's current epoch: the log no longer changes, and the node is neither leader nor
-   * follower until {@link #continueIn} is called. Blocks until the log is on disk.
+   * Freezes this node's log for a promotion, and blocks until the log is on disk. The node has no
+   * Raft role until {@link #continueIn} is called.
    *
-   * @return true if the epoch was sealed; false if the group must be closed to seal it
+   * @return true if the log was frozen; false if the caller must close the Raft group to freeze it
    */
   public boolean seal() {
     epochGate.close();
@@ -99,8 +100,8 @@ public final class EpochTransition {
 
   /**
    * Makes this node give up its Raft role if it is a voter, and returns whether that succeeded. A
-   * leader takes a while to step down, so this is started early, while the next primary is still
-   * preparing.
+   * leader takes a while to step down, so this method is called early in a promotion, while the
+   * new primary is still preparing.
    */
   private boolean tryResign() {
     try {
@@ -122,9 +123,10 @@ public final class EpochTransition {
   }
 
   /**
-   * Returns whether this node can enter the given epoch without closing the group. It can if it is
-   * the epoch's first primary or has no data that the epoch lacks. It cannot during a full sync,
-   * because the incoming checkpoint may contain such data.
+   * Returns whether this node can switch to the epoch of a newly promoted primary without closing
+   * its Raft group. This is possible if this node is the new primary, or has no data that the new
+   * primary lacks. It is not possible while a snapshot is being received, because the snapshot may
+   * contain such data.
    */
   public boolean canContinueIn(GroupSpec next) {
     EpochHistory history = next.lineage();
@@ -150,8 +152,9 @@ public final class EpochTransition {
   }
 
   /**
-   * Returns whether a full sync is in progress. It lasts until the checkpoint has become the local
-   * state, which is later than Ratis considers it finished.
+   * Returns whether this node is receiving or installing a snapshot (a full sync). This remains
+   * true until the snapshot has replaced the local data, even if Ratis already considers the
+   * installation finished.
    */
   private boolean isInFullSync() {
     RaftServer.Division current = division.current();
@@ -165,11 +168,11 @@ public final class EpochTransition {
   }
 
   /**
-   * Enters a later epoch without closing the group. {@link #canContinueIn} must have returned true
-   * for it. Blocks briefly.
+   * Switches to the epoch of a newly promoted primary without closing the Raft group. {@link
+   * #canContinueIn} must have returned true for that epoch. Blocks briefly.
    *
-   * @throws IOException if the switch failed, in which case the group must be closed to enter the
-   *     epoch
+   * @throws IOException if the switch failed, in which case the Raft group must be closed to enter
+   * the epoch
    */
   public void continueIn(GroupSpec next) throws IOException {
     RaftServer.Division current = Objects.requireNonNull(division.current());
@@ -204,16 +207,16 @@ public final class EpochTransition {
   private void enterEpoch(GroupSpec next) {
     watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
     group.setOrigin(next);
-    // The replicas need not confirm the new epoch: they either agreed to the promotion, or the
-    // operator forced it.
+    // Unlike a restarted primary, a newly promoted one need not wait for the replicas to confirm
+    // its role. Either they agreed to the promotion, or the operator forced it.
     readiness.confirm();
     voteGuard.refresh();
   }
 
   /**
-   * Appends the first entry of a new epoch, unless the log already has it. Called repeatedly,
-   * because an attempt can fail while the local Raft member is starting or {@link EpochGate} still
-   * blocks appends.
+   * Appends the entry with which a newly promoted primary starts its epoch, unless the log already
+   * has that entry. Called repeatedly, because an attempt can fail while the local Raft member is
+   * starting or {@link EpochGate} still blocks appends.
    */
   void appendEpochStartEntry() {
     if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {

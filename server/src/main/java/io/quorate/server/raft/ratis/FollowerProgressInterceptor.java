@@ -40,15 +40,17 @@ final class FollowerProgressInterceptor implements LeaderState {
 
   @Override
   public void onFollowerSuccessAppendEntries(FollowerInfo follower) {
-    // Update the tracker first. The delegate may commit the entry, and the client's response lists
-    // the members that have stored it.
+    // Record the follower's progress before calling Ratis. That call may commit the entry and
+    // trigger the response to the client, which must list this follower among the members that
+    // stored the entry.
     tracker.onReply(member, follower.getMatchIndex());
     delegate.onFollowerSuccessAppendEntries(follower);
   }
 
   /**
-   * Updates the tracker on every reply, including heartbeat replies. After a checkpoint is
-   * installed, the match index advances without a call to {@link #onFollowerSuccessAppendEntries}.
+   * Records the follower's match index on every reply, including heartbeat replies. This is needed
+   * because after a snapshot is installed, the match index advances without a call to {@link
+   * #onFollowerSuccessAppendEntries}.
    */
   @Override
   public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
@@ -78,8 +80,9 @@ final class FollowerProgressInterceptor implements LeaderState {
   }
 
   /**
-   * Marks an existing member as caught up, and then runs Ratis' health check. Called on every
-   * iteration of the appender loop, whether or not the follower responds.
+   * Marks a follower that is already a member as caught up, so that membership changes do not wait
+   * for it, and then runs Ratis' health check. Called on every iteration of the replication loop,
+   * whether or not the follower responds.
    */
   @Override
   public void checkHealth(FollowerInfo follower) {

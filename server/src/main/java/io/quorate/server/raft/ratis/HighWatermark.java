@@ -70,7 +70,8 @@ final class HighWatermark {
       return false;
     }
     EpochHistory history = spec.lineage();
-    // Prefer the epoch's metadata, because the state machine may still be in an older epoch.
+    // Prefer the primary that the last promotion recorded, because the state machine may not have
+    // applied that promotion yet.
     if (history != null) {
       return history.founding().primary().equals(self);
     }

@@ -46,9 +46,10 @@ final class HighWatermarkGate implements AutoCloseable {
   private static final long NO_TERM = -1;
 
   /**
-   * An entry that is queued to be applied.
+   * A log entry that is waiting to be applied.
    *
-   * @param syncTerm the term during which the entry needs the sync quorum, or {@link #NO_TERM}
+   * @param syncTerm the leader term during which the entry must wait for the additional replicas
+   * that sync mode requires, or {@link #NO_TERM} if it need not wait for them
    */
   private record QueuedEntry(
       long index, long syncTerm, @Nullable ReplicaSet replicas, Runnable apply) {}
@@ -58,9 +59,10 @@ final class HighWatermarkGate implements AutoCloseable {
   private volatile boolean firstPrimary;
 
   /**
-   * Whether entries can be applied without checking the write quorum. This is true in any epoch
-   * after the first if another member is the primary or the leader is elected, because the commit
-   * indexes that this node receives have then already reached the quorum.
+   * Whether this node can apply committed entries without checking the write quorum itself. This
+   * is true after a promotion if another member is the primary or the leader is elected. In those
+   * cases, a commit index that this node receives covers only entries that have already reached
+   * the quorum.
    */
   private volatile boolean follower;
 
@@ -98,7 +100,7 @@ final class HighWatermarkGate implements AutoCloseable {
   /** The in-sync set in the first element of {@link #changes}, or null if no change is queued. */
   private volatile @Nullable ReplicaSet nextReplicas;
 
-  /** The in-sync sets that may have been in effect when this node started the epoch. */
+  /** The in-sync sets that may have been in effect when this node was promoted to primary. */
   private volatile List<ReplicaSet> previousInSyncSets = List.of();
 
   private volatile long lastAppliedIndex = -1;
@@ -128,7 +130,10 @@ final class HighWatermarkGate implements AutoCloseable {
     }
   }
 
-  /** Switches to a later epoch, keeping all queued entries. */
+  /**
+   * Switches to the epoch of a newly promoted primary. Entries that are waiting to be applied stay
+   * queued.
+   */
   synchronized void enterEpoch(EpochHistory history) {
     epoch = history.founding().epoch();
     elected = history.founding().elected();
@@ -171,16 +176,19 @@ final class HighWatermarkGate implements AutoCloseable {
     replicas = inSyncSet.orElse(null);
   }
 
-  /** Returns whether this node has started an epoch whose first entry is not in effect yet. */
+  /**
+   * Returns whether this node has been promoted to primary, but its first log entry has not
+   * reached enough members to take effect yet.
+   */
   boolean isStartingEpoch() {
     ReplicaSet current = replicas;
     return firstPrimary && (current == null || current.epoch() < epoch);
   }
 
   /**
-   * Returns whether the epoch's first entry, which defines the initial in-sync set, is absent from
-   * the entries seen so far and must be appended. Appending it a second time after a restart would
-   * undo later changes to the in-sync set.
+   * Returns whether this newly promoted primary still has to append its first entry, which defines
+   * the initial in-sync set. Returns false if the log already has that entry, because appending it
+   * again after a restart would undo later changes to the in-sync set.
    */
   synchronized boolean needsEpochStartEntry() {
     return isStartingEpoch()
@@ -216,8 +224,8 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Applies the entry immediately if it is sufficiently replicated, and queues it otherwise. Called
-   * by Ratis' state machine updater thread.
+   * Applies a committed log entry immediately if it has reached the write quorum, and otherwise
+   * queues it until it has. Called by Ratis' state machine updater thread.
    */
   void offer(long index, @Nullable ReplicaSet next, Runnable apply) {
     offer(new TermIndex(0, index), false, next, apply);
@@ -306,9 +314,9 @@ final class HighWatermarkGate implements AutoCloseable {
   @GuardedBy("this")
   private boolean mayApply(QueuedEntry first) {
     activateChanges();
-    // An entry that changes the in-sync set is applied only once the change is in effect, because
-    // a member that has applied the entry uses the new write quorum to decide whether a promotion
-    // is safe.
+    // Do not apply a change to the in-sync set until enough members have stored it for it to take
+    // effect. A member that has applied the change uses the new write quorum to decide whether a
+    // promotion is safe.
     if (isStartingEpoch() || (!changes.isEmpty() && changes.getFirst().index <= first.index)) {
       return false;
     }
@@ -324,14 +332,14 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Activates the queued in-sync set changes that are sufficiently replicated. A change also
-   * governs the entries queued before it, because the members that have stored the change have
-   * those entries too.
+   * Puts into effect the queued in-sync set changes that enough members have stored. The new write
+   * quorum then also applies to the entries queued before the change, because any member that has
+   * stored the change has those entries too.
    */
   @GuardedBy("this")
   private void activateChanges() {
-    // A forced change that removes members must not wait behind an earlier change that needs those
-    // members.
+    // A forced change that removes unreachable members must not wait for an earlier change, which
+    // may need acknowledgments from those same members.
     List<QueuedEntry> all = List.copyOf(changes);
     for (int i = all.size() - 1; i > 0; i--) {
       if (Objects.requireNonNull(all.get(i).replicas).forced()
@@ -350,8 +358,10 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Returns whether this change to the in-sync set is on so many members that no promotion can
-   * succeed under any of the earlier changes, which some members may have applied.
+   * Returns whether this change to the in-sync set may take effect ahead of the earlier pending
+   * changes. Some members may already have applied an earlier change and could attempt a promotion
+   * based on it. This change must therefore be stored on enough members to block any such
+   * promotion.
    */
   @GuardedBy("this")
   private boolean supersedes(QueuedEntry change, List<QueuedEntry> earlier) {

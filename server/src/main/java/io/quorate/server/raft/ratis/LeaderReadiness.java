@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines this node's role, and whether it may accept writes as the leader. A leader that Ratis
- * considers ready must also store data, have a working disk, be in contact with a majority, and be
- * in an epoch that is established and confirmed. Thread-safe.
+ * Determines this node's role, and whether it may accept writes as the leader. It is not enough
+ * that Ratis considers the leader ready. The node must also store data (not be a witness), have a
+ * working disk and be in contact with a majority. A newly promoted or restarted primary must also
+ * be accepted by enough replicas. Thread-safe.
  */
 final class LeaderReadiness {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
@@ -34,8 +35,9 @@ final class LeaderReadiness {
   private volatile long readyTerm = -1;
 
   /**
-   * Whether replicas have confirmed that this node is still the primary. It is false from the call
-   * to {@link #requireConfirmation} until they confirm or a new epoch starts.
+   * Whether replicas have confirmed that this node is still the primary after its restart. {@link
+   * #requireConfirmation} sets this to false. It becomes true again when the replicas confirm or a
+   * new promotion completes.
    */
   private volatile boolean confirmed = true;
 
@@ -178,9 +180,9 @@ final class LeaderReadiness {
 
   /**
    * Returns whether enough replicas have confirmed that this node is still the primary. Any reply
-   * to an append counts as a confirmation, because a member that has joined a promotion or a later
-   * epoch rejects the call (see {@link EpochGate}). Call only after Ratis has reported this leader
-   * ready, when {@link HighWatermarkGate} has seen the whole log.
+   * to an append counts as a confirmation, because a replica that has taken part in another node's
+   * promotion rejects the call instead (see {@link EpochGate}). Call this method only after Ratis
+   * has reported this leader ready, so that all in-sync set changes in the log are known.
    */
   private boolean checkConfirmation() {
     Set<String> replied =

@@ -28,7 +28,10 @@ import org.apache.ratis.server.raftlog.segmented.LogBytes;
  * committed, applied and replicated. Thread-safe.
  */
 public final class LogProgress {
-  /** The number of entries that can be replayed without a noticeable delay. */
+  /**
+   * The number of log entries that the state machine can replay at startup without a noticeable
+   * delay.
+   */
   private static final long REPLAY_BACKLOG_THRESHOLD = 1000;
 
   private static final long FLUSH_POLL_NANOS = 200_000;
@@ -127,10 +130,11 @@ public final class LogProgress {
   }
 
   /**
-   * Returns the in-sync sets that may be in effect according to the local log, oldest first.
+   * Returns the in-sync sets that may be in effect according to the local log, oldest first. These
+   * are the last committed set and any uncommitted changes after it.
    *
    * @param known the in-sync set as of the entry at {@code index}, or empty if none had been set
-   * @param committed the commit index; of the sets up to this index, only the latest is returned
+   * @param committed the commit index
    */
   public List<ReplicaSet> replicas(Optional<ReplicaSet> known, long index, long committed)
       throws IOException {
@@ -197,14 +201,14 @@ public final class LogProgress {
   }
 
   /**
-   * On the leader, returns the highest index up to which every other peer, including one that is
-   * being added, has a matching and fsynced log. Returns -1 if there is no other peer or a peer's
-   * match index is unknown.
+   * On the leader, returns the lowest match index among all other peers, including any peer that
+   * is being added. Every peer has fsynced the log up to this index. Returns -1 if there is no
+   * other peer or a peer's match index is unknown.
    */
   public long commonMatchIndex() {
     RaftServer.Division current = division.current();
     long[] matchIndexes = current == null ? null : current.getInfo().getFollowerMatchIndices();
-    // A peer is missing from the array while Ratis replaces its log appender.
+    // The array of match indexes is incomplete while Ratis restarts replication to a peer.
     return matchIndexes == null || matchIndexes.length < division.membership().peers().size() - 1
         ? -1
         : Arrays.stream(matchIndexes).min().orElse(-1);
@@ -219,7 +223,10 @@ public final class LogProgress {
     return applied < lastIndexAtStart && commitIndex() - applied > REPLAY_BACKLOG_THRESHOLD;
   }
 
-  /** Returns the apply progress as a phrase for status messages. */
+  /**
+   * Returns a phrase for status messages that says how much of the log the state machine has
+   * applied.
+   */
   @Override
   public String toString() {
     return "has applied " + state.applied().index() + " of " + commitIndex() + " entries";

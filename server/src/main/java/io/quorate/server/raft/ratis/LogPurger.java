@@ -43,9 +43,9 @@ public final class LogPurger implements AutoCloseable {
     if (division == null || durable < 0) {
       return;
     }
-    // Tell Ratis how much this node has durably applied. Otherwise, when a leader that has purged
-    // its log probes this follower from the start, the reply would not show how much the follower
-    // already has.
+    // Report the durably applied index to Ratis as its snapshot index. A follower includes that
+    // index in its replies, so that a leader that has purged its own log can tell how much data
+    // the follower already has.
     division.getRaftLog().updateSnapshotIndex(durable);
     long upTo = Math.min(purgeableUpTo.applyAsLong(durable), durable);
     if (upTo > purged && upTo >= division.getRaftLog().getStartIndex()) {

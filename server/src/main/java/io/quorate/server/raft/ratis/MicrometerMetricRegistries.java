@@ -37,10 +37,10 @@ public final class MicrometerMetricRegistries extends MetricRegistries {
   }
 
   /**
-   * Removes a metric registry, unless it is the server registry of a Raft member that is still
+   * Removes a metric registry, unless it holds the server metrics of a Raft member that is still
    * running. Ratis 3.3.0 removes that registry when the member loses leadership, but keeps using
-   * it. A member that is really closing can be recognized because it has already removed its
-   * election registry.
+   * it. To tell this from a real shutdown, this method checks the member's election metrics, which
+   * Ratis removes first when it shuts down.
    */
   @Override
   public boolean remove(MetricRegistryInfo info) {

@@ -10,10 +10,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Maps peer IDs to node names and addresses. An address that a peer has announced directly takes
- * precedence over the replicated registry, which takes precedence over the list that the group was
- * bootstrapped or joined with. A node whose address has changed announces it to all peers, because
- * the replicated registry cannot be updated without a leader. Thread-safe.
+ * Maps peer IDs to node names and addresses. There are three sources, in order of precedence: an
+ * address that a peer has announced directly, the node registry that is replicated through the
+ * log, and the initial member list. Direct announcements are needed when a node's address changes,
+ * because the replicated registry cannot be updated without a leader. Thread-safe.
  */
 public final class PeerAddressRegistry {
   private final Map<String, PeerAddress> initial;
@@ -42,8 +42,9 @@ public final class PeerAddressRegistry {
   }
 
   /**
-   * Replaces the local copy of the replicated registry. An entry that changed in the registry
-   * supersedes the address that the peer announced earlier.
+   * Replaces the local copy of the node addresses that are replicated through the Raft log. If a
+   * peer's replicated address has changed, it overrides any address that the peer announced
+   * directly before.
    */
   public synchronized void update(List<PeerAddress> content) {
     Map<String, PeerAddress> before = registered;

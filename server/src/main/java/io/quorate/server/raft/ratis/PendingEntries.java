@@ -17,8 +17,9 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Submits entries to Ratis and tracks those whose outcome is still open, so that they can be failed
- * explicitly. Ratis never completes their futures after a log failure. Thread-safe.
+ * Submits log entries to Ratis and tracks the ones that have not completed yet, so that their
+ * callers can be sent an error. Ratis never completes their futures after a log failure.
+ * Thread-safe.
  */
 final class PendingEntries {
   // The client ID is new on every start. With a reused ID, requests would hit Ratis' retry cache
@@ -84,8 +85,8 @@ final class PendingEntries {
   }
 
   /**
-   * Returns the number of entries that failed with outcome UNKNOWN since the last call to {@link
-   * #resetUnknownCount}.
+   * Returns how many proposed entries have failed with an unknown outcome, meaning that they may
+   * still commit, since the last call to {@link #resetUnknownCount}.
    */
   long unknownCount() {
     return unknownCount.get();

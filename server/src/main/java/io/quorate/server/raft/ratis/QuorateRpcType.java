@@ -59,7 +59,9 @@ public final class QuorateRpcType implements RpcType {
       FollowerProgressInterceptor tracking =
           new FollowerProgressInterceptor(
               state, tracker, member, division, group.host()::cappedCommitIndex);
-      // If the appender of an existing member was restarted, mark the member as caught up again.
+      // When Ratis restarts replication to an existing member, it treats the member as new and
+      // still catching up. Mark the member as caught up again, so that membership changes do not
+      // wait for it.
       tracking.endBootstrap(follower);
       Appender appender =
           new Appender(
@@ -90,8 +92,8 @@ public final class QuorateRpcType implements RpcType {
     private boolean entriesSent;
 
     /**
-     * Whether the appender thread is sleeping, or may be about to sleep, for longer than a commit
-     * notification may be delayed.
+     * Whether the replication thread is sleeping, or about to sleep, for so long that it must be
+     * woken up to send a new commit index on time.
      */
     private volatile boolean inLongSleep = true;
 
@@ -172,11 +174,12 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Returns how long the appender thread may sleep, taking pending commit notifications into
-     * account. After sending entries the thread sleeps only briefly, because their commit, and
-     * possibly more entries, will follow soon; this avoids a wakeup for each. Without this override
-     * Ratis would not sleep at all while it has no connection, although it only connects when there
-     * is something to send.
+     * Returns how long the thread that replicates to this follower may sleep, so that it wakes up
+     * in time to send a new commit index. After sending entries, the thread sleeps only briefly
+     * because their commit will follow soon, which saves an explicit wakeup per commit.
+     *
+     * <p>This override also prevents a busy loop. Ratis does not sleep while it has no connection,
+     * yet it connects only when there is something to send.
      */
     @Override
     public long getWaitTimeMs() {
@@ -195,14 +198,14 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Wakes the appender thread only if it has work to do. Ratis calls this for every entry, and
-     * again for its commit and its acknowledgment, when there is usually nothing to send.
-     * Thread-safe.
+     * Wakes the thread that replicates to this follower, but only if there is something to send.
+     * Ratis calls this method whenever an entry is appended, acknowledged or committed, and most
+     * of those calls need no action. Thread-safe.
      */
     @Override
     public void notifyLogAppender() {
-      // The log of a stopped appender may be closed, or locked for a long time by an append from
-      // another leader.
+      // Do not read the log once this replication thread has stopped. The log may be closed, or
+      // locked for a long time by an append from another leader.
       if (!isRunning()) {
         super.notifyLogAppender();
         return;
@@ -217,9 +220,9 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Returns whether a new commit index can be sent to the follower now. Requests sent while
-     * entries are in flight do not carry the commit index, and Ratis does not request an append if
-     * the follower already knows it.
+     * Returns whether a new commit index can be sent to the follower now. It cannot while entries
+     * are in flight, because requests sent then do not carry the commit index. Ratis also sends no
+     * request if the follower already knows the index.
      */
     private boolean canSendCommitIndex() {
       return !fence.isRaised()
@@ -233,10 +236,11 @@ public final class QuorateRpcType implements RpcType {
     }
 
     /**
-     * Returns the log position that a lagging follower must obtain through a checkpoint, one index
-     * higher than Ratis would ask for. Otherwise a follower whose log ends just before the start of
-     * the leader's log would reply that it needs no checkpoint, although Ratis cannot append after
-     * a purged entry.
+     * Returns the log position that a snapshot must cover for a lagging follower to catch up, or
+     * null if no snapshot is needed. The position is one index higher than Ratis would ask for.
+     * Otherwise, a follower whose log ends just before the start of the leader's log would decline
+     * the snapshot. That follower would then be stuck, because Ratis cannot send entries that
+     * directly follow a purged entry.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {

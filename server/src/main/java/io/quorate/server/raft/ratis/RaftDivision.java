@@ -59,8 +59,8 @@ final class RaftDivision implements DivisionLifecycle {
   private volatile RaftServer.@Nullable Division startingDivision;
 
   /**
-   * The request to start the local Raft member while it may still be in progress, and null
-   * otherwise. Written only by the thread that starts and stops the member.
+   * The pending request to start the local Raft member, or null if no start is in progress.
+   * Written only by the thread that starts and stops the member.
    */
   private volatile @Nullable CompletableFuture<RaftClientReply> pendingStart;
 
@@ -118,7 +118,10 @@ final class RaftDivision implements DivisionLifecycle {
     return last.membership;
   }
 
-  /** Records a log failure, and returns whether it is the first one since the last start. */
+  /**
+   * Records that writing to the Raft log has failed. Returns whether this is the first such
+   * failure since the local Raft member started.
+   */
   boolean logFailed(Throwable cause) {
     boolean first = logFailure == null;
     if (first) {
@@ -229,8 +232,8 @@ final class RaftDivision implements DivisionLifecycle {
       start = requestStart();
       pendingStart = start;
     }
-    // The first start has no timeout, because it reads the whole log and a retry would only start
-    // over.
+    // Use no timeout when the Raft member first starts in this process. Startup reads the whole
+    // log, which can take long, and a retry would only start over.
     join(start, lastKnown.peers().isEmpty() ? NO_TIMEOUT : REQUEST_TIMEOUT);
     pendingStart = null;
     onStarted();

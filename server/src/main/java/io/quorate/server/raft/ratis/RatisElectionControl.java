@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election on this node by submitting Ratis' leadership transfer request on behalf of the
- * failed leader. Such an election skips the pre-vote, and voters grant their votes even if they
- * have not yet noticed the leader's failure.
+ * Starts an immediate election on this node when the leader has failed. It does so by sending the
+ * local Ratis server the same request that the leader would send for a leadership transfer
+ * (TimeoutNow in Raft). Such an election skips the pre-vote, and voters grant their votes even if
+ * they have not yet noticed the leader's failure.
  */
 final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisElectionControl.class);

@@ -77,7 +77,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private volatile GroupSpec spec;
   private volatile Supplier<CommitPolicy> policy = () -> MajorityCommit.INSTANCE;
 
-  /** The membership at the previous poll. Accessed only by the ticker thread. */
+  /**
+   * The Raft membership seen at the previous poll, which is kept to detect changes. Accessed only
+   * by the polling thread.
+   */
   private @Nullable Membership lastMembership;
 
   /**
@@ -204,16 +207,16 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns whether a committed entry must be replicated to more members before it can be applied,
-   * which also blocks all later entries.
+   * Returns whether the state machine is waiting for an entry that Ratis has committed to reach
+   * the write quorum. No later entry can be applied until then.
    */
   public boolean isBlocked() {
     return watermarkGate.isBlocked();
   }
 
   /**
-   * Returns the number of entries proposed since this node's last election that failed with outcome
-   * UNKNOWN.
+   * Returns how many entries proposed since this node's last election have failed with an unknown
+   * outcome, meaning that they may still commit.
    */
   public long unknownOutcomeCount() {
     return pending.unknownCount();
@@ -321,14 +324,17 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns a description of the log damage while this node's log may lack entries that it has
-   * acknowledged, and empty otherwise.
+   * Returns a description of the corruption if this node's log was damaged and may still be
+   * missing entries that the node had acknowledged. Returns empty otherwise.
    */
   public Optional<String> logDamage() {
     return voteGuard.damage();
   }
 
-  /** Returns why this node cannot be relied on to append a leader's entries, or empty if it can. */
+  /**
+   * Returns the reason why this node may be unable to append the leader's entries, such as a
+   * damaged log or a snapshot installation. Returns empty if there is no such problem.
+   */
   public Optional<String> appendBlockedReason() {
     Optional<String> damage = logDamage();
     if (damage.isPresent()) {

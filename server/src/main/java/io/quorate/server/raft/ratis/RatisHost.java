@@ -47,9 +47,9 @@ import org.apache.ratis.util.LifeCycle;
  */
 public final class RatisHost implements AutoCloseable {
   static {
-    // Stop Ratis from exiting the JVM when its port is in use or an exception is uncaught. Doing
-    // so also installs a default handler that discards all uncaught exceptions, so save the
-    // current handler first.
+    // Stop Ratis from exiting the JVM when its port is in use or an exception is uncaught. The
+    // Ratis call that does this also installs a default handler that discards all uncaught
+    // exceptions, so save the current handler first.
     Thread.UncaughtExceptionHandler handler = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();
     ExitUtils.setTerminateOnUncaughtException(false);
@@ -66,13 +66,13 @@ public final class RatisHost implements AutoCloseable {
   private CompletableFuture<?> lastOpening = CompletableFuture.completedFuture(null);
 
   /**
-   * The objects of one group that Ratis' threads need. They are registered before the group is
+   * The per-group objects that Ratis' threads need. They are registered before the Raft group is
    * opened and remain until {@link RatisHost#unregister} is called.
    *
    * @param canAppendInline whether appends can be processed on the event loop; see {@link
-   *     AppendRequestExecutor}
+   * AppendRequestExecutor}
    * @param interceptors the interceptors for incoming calls to this group; the last in the list
-   *     sees requests first and responses last
+   * sees requests first and responses last
    */
   record HostedGroup(
       RaftSettings settings,
@@ -101,7 +101,8 @@ public final class RatisHost implements AutoCloseable {
                 .intercept(incoming)
                 .protocolNegotiator(
                     new RatisConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
-                // Closes connections from vanished peers and from unrelated clients.
+                // Use keepalives to close connections from peers that have disappeared and from
+                // unrelated clients.
                 .keepAliveTime(1, TimeUnit.MINUTES)
                 .callExecutor(new AppendRequestExecutor(this::canAppendInline)));
     this.server =
@@ -126,12 +127,18 @@ public final class RatisHost implements AutoCloseable {
     };
   }
 
-  /** Returns the bytes of log entries sent to the peer since the start, after compression. */
+  /**
+   * Returns the compressed size in bytes of the log entries sent to the peer since this node
+   * started.
+   */
   public long bytesSent(String peer) {
     return connections.bytesSent(peer);
   }
 
-  /** Returns the bytes of log entries sent to all peers since the start, after compression. */
+  /**
+   * Returns the compressed size in bytes of the log entries sent to all peers since this node
+   * started.
+   */
   public long bytesSent() {
     return connections.bytesSent();
   }

@@ -21,8 +21,8 @@ final class RatisProperties {
   private RatisProperties() {}
 
   /**
-   * Returns the properties of a server without groups. Its storage directory is never created, so
-   * Ratis finds no groups to start.
+   * Returns the Ratis properties for starting the server with no Raft groups. They name a storage
+   * directory that is never created, so that Ratis does not find and start any group on its own.
    */
   static RaftProperties ofServer(RaftSettings settings) {
     RaftProperties properties = new RaftProperties();
@@ -34,14 +34,16 @@ final class RatisProperties {
   }
 
   /**
-   * Sets the properties for the group that is opened next. If Ratis cannot find the group's
-   * directory, or cannot list it for lack of file descriptors, it recreates the directory and
-   * deletes the existing log. It does not do so when two storage directories are configured, so an
-   * existing group gets a second, nonexistent one.
+   * Sets the Ratis properties for the Raft group that is opened next.
+   *
+   * <p>If Ratis cannot find or list the group's directory, for example for lack of file
+   * descriptors, it recreates the directory and deletes the existing log. Ratis does not do this
+   * when two storage directories are configured. An existing group is therefore given a second,
+   * nonexistent storage directory.
    *
    * @param isNew whether Ratis may create the group's directory
    * @param soleVoter whether this node is the only voter, in which case there is no leader to wait
-   *     for
+   * for
    */
   static void setGroup(
       RaftProperties properties, RaftSettings settings, boolean isNew, boolean soleVoter) {
@@ -61,8 +63,8 @@ final class RatisProperties {
   }
 
   private static void snapshots(RaftProperties properties) {
-    // Ratis never takes or installs snapshots. The engine's durable index replaces them, and
-    // LogPurger purges the log.
+    // Disable Ratis' own snapshots. The state machine persists its data in RocksDB instead, and
+    // LogPurger purges the log entries that have been persisted there.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
@@ -150,8 +152,9 @@ final class RatisProperties {
     // Never acknowledge before the fsync (async-flush reports success after a failed one).
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
-    // A metadata entry per commit would double the entries, appends and fsyncs of an isolated
-    // write. CommitNotifier notifies followers of commits instead.
+    // Do not let Ratis log a metadata entry for every commit. Under light load, that would double
+    // the number of entries, appends and fsyncs per write. CommitNotifier notifies followers of
+    // commits instead.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);

@@ -144,7 +144,7 @@ final class StateMachineCallbacks implements StateMachineHost {
     division.applyFailed(cause);
     String reason = RaftFailures.firstLine(cause);
     LOG.error("entry {} could not be applied: {}", position, reason);
-    events.run(() -> pending.failAll("applying it failed on this node: " + reason));
+    events.run(() -> pending.failAll("this node failed to apply a log entry: " + reason));
     events.leadershipChanged();
   }
 
@@ -152,8 +152,9 @@ final class StateMachineCallbacks implements StateMachineHost {
   public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
       String leader, TermIndex firstAvailable) {
     Optional<PeerAddress> source = group.membership().peer(leader);
-    // The leader's address is unknown if it joined after the last configuration that this node
-    // has. Return without an error, because Ratis only then learns the new configuration.
+    // This node may not know the address of the leader from which to fetch the snapshot, if that
+    // leader joined after the last Raft configuration that this node has. Return without an error
+    // in that case, because Ratis adopts the leader's configuration only after this call succeeds.
     if (source.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }

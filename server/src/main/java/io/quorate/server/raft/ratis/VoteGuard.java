@@ -57,8 +57,8 @@ final class VoteGuard implements ServerInterceptor {
   }
 
   /**
-   * Lifts the voting restrictions once a damaged log has caught up to the position that it may have
-   * reached before the damage.
+   * Lets this node vote and start elections normally again once it has recovered all the log
+   * entries that it may have lost to corruption.
    */
   void refresh() {
     VoteRestriction pending = floor;
@@ -76,8 +76,8 @@ final class VoteGuard implements ServerInterceptor {
   }
 
   /**
-   * Returns a description of the log damage while the log may lack acknowledged entries, and empty
-   * otherwise.
+   * Returns a description of the corruption if the log was damaged and may still be missing
+   * entries that this node had acknowledged. Returns empty otherwise.
    */
   Optional<String> damage() {
     return Optional.ofNullable(floor).map(VoteRestriction::cause);

@@ -19,8 +19,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A temporary Raft group of three voters that runs in this JVM on the loopback interface to warm up
- * the failover code. It has real logs and elections, but its state is never read. Not thread-safe.
+ * A temporary Raft group of three voters that runs in this JVM on the loopback interface. Its
+ * purpose is to warm up the JVM, so that the first real failover is fast. It has real logs and
+ * elections, but its data is never read. Not thread-safe.
  */
 public final class WarmupGroup implements AutoCloseable {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -108,7 +109,10 @@ public final class WarmupGroup implements AutoCloseable {
     }
   }
 
-  /** A state machine host that opens an engine and ignores all notifications. */
+  /**
+   * A minimal host for the state machine of a warm-up Raft member. It opens the storage engine and
+   * ignores all Raft notifications.
+   */
   record Host(Path state) implements StateMachineHost {
     @Override
     public Engine open() {

@@ -59,10 +59,13 @@ public final class ConsistencyChecker implements AutoCloseable {
   private volatile ConsistencyVerdict result = ConsistencyVerdict.getDefaultInstance();
   private volatile ConsistencyVerdict scrubResult = ConsistencyVerdict.getDefaultInstance();
 
-  /** The current digest mismatch, if any. It is cleared once a majority is known to agree again. */
+  /**
+   * The current mismatch between the members' state checksums, if any. It is cleared once a
+   * majority is known to agree again.
+   */
   private volatile ConsistencyVerdict digestMismatch = ConsistencyVerdict.getDefaultInstance();
 
-  /** Whether a member's data has been replaced since the last scrub. */
+  /** Whether a resync has replaced a member's data since the last scrub (full data comparison). */
   private volatile boolean replaced;
 
   private @Nullable PeriodicTask thread;
@@ -148,10 +151,10 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Records the result of the leader's latest scrub.
+   * Records the result of the leader's latest scrub (full data comparison).
    *
-   * @param dispute a description of the mismatch if no member halts because of it, or an empty
-   *     string if there is no such mismatch
+   * @param dispute a description of a mismatch that needs an operator because no member will halt,
+   * or an empty string if there is none
    * @param leaderIsWrong whether this node is one of the members with wrong data
    */
   void onScrubResult(String dispute, boolean leaderIsWrong) {
@@ -163,15 +166,16 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns whether a resync may have repaired the mismatch that the last scrub found. Thread-safe.
+   * Returns whether a member has been resynced since the last scrub (full data comparison), so
+   * that the mismatch found by that scrub may be repaired. Thread-safe.
    */
   boolean isScrubOutdated() {
     return replaced && !scrubResult.getDispute().isEmpty();
   }
 
   /**
-   * Notes that a scrub is starting ({@code true}), or that it ended without a conclusive result and
-   * must be repeated ({@code false}).
+   * Records that a scrub (full data comparison) is starting if the argument is true. If the
+   * argument is false, records that the scrub was inconclusive and must be repeated.
    */
   void onScrub(boolean starting) {
     replaced = !starting;
@@ -186,8 +190,9 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns a description of the current data mismatch between members, if it is one that no member
-   * resolves by halting, for example because no majority agrees. Thread-safe.
+   * Returns a description of the current data mismatch between members if it needs an operator.
+   * Normally a member with wrong data halts by itself, but no member halts if, for example, no
+   * majority agrees on the correct data. Thread-safe.
    */
   public Optional<String> dispute() {
     return Optional.of(result.getDispute()).filter(text -> !text.isEmpty());
@@ -210,8 +215,9 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns whether the next digest comparison is due. The interval counts from the last digest
-   * mark seen in the log, so a new leader keeps the previous leader's schedule.
+   * Returns whether the members' state checksums are due to be compared again. The interval counts
+   * from the last log entry that triggered a comparison, so a new leader keeps the previous
+   * leader's schedule.
    */
   private boolean isDue() {
     long last = lastMark().map(DigestMark::index).orElse(0L);
@@ -297,7 +303,8 @@ public final class ConsistencyChecker implements AutoCloseable {
     } else if (!halt.test(
         "the data of this node differs from the majority's since log index %d or earlier"
             .formatted(majority.index()))) {
-      // No other member could become the leader, so try again at the next comparison.
+      // This leader's data is wrong, but it could not transfer leadership before halting. Try
+      // again at the next checksum comparison.
       comparedIndex = majority.index();
     }
   }

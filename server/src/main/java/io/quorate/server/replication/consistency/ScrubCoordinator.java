@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs scrubs on the leader, on request and periodically. Each scrub is a {@link StateComparison}
- * that runs on this class's own thread.
+ * Runs scrubs (full comparisons of the members' on-disk data) on the leader, on request and
+ * periodically. Each scrub is a {@link StateComparison} that runs on this class's own thread.
  */
 public final class ScrubCoordinator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubCoordinator.class);
@@ -90,8 +90,8 @@ public final class ScrubCoordinator implements AutoCloseable {
   }
 
   /**
-   * Starts a scrub if the request asks for one and none is running. Returns the report of the
-   * running scrub, or else of the last one. Thread-safe.
+   * Starts a scrub (full data comparison) if the request asks for one and none is running. Returns
+   * the report of the running scrub, or of the last one if none is running. Thread-safe.
    */
   public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
     ScrubReport running = progress;

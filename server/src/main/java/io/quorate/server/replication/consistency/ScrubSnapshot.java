@@ -38,9 +38,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's participant in a {@link StateComparison}. It pins a snapshot of the state at one log
- * entry and serves digests of that snapshot. The work runs on a low-priority thread, so that it
- * uses mostly idle CPU time.
+ * Performs this node's part of a scrub, which is a full comparison of the members' data ({@link
+ * StateComparison}). It pins a snapshot of the state at one log index and serves checksums of that
+ * snapshot. The work runs on a low-priority thread, so that it uses mostly idle CPU time.
  */
 public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   static final ScrubReport RUNNING = ScrubReport.newBuilder().setResult("running").build();
@@ -54,11 +54,14 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(NodeThreads.platform().name("quorate-compare").factory());
 
-  /** The pinned snapshots, by applied index. */
+  /**
+   * The snapshots of the state that are held open for comparison with the other members, keyed by
+   * applied index.
+   */
   @GuardedBy("this")
   private final SortedMap<Long, StateView> views = new TreeMap<>();
 
-  /** Whether a comparison is in progress. */
+  /** Whether a scrub (a comparison of the members' data) is in progress. */
   @GuardedBy("this")
   private boolean active;
 
@@ -95,7 +98,10 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     this.halt = halt;
   }
 
-  /** Executes one step of a comparison on the comparison thread. Thread-safe. */
+  /**
+   * Executes one request of the leader's scrub (full data comparison) on a background thread.
+   * Thread-safe.
+   */
   public CompletableFuture<CompareReply> handle(CompareRequest request) {
     lastRequestNanos = System.nanoTime();
     return CompletableFuture.supplyAsync(
@@ -248,23 +254,23 @@ public final class ScrubSnapshot implements PeriodicTask.Task, AutoCloseable {
     releasedNanos = System.nanoTime();
     releaseSnapshots();
     if (!end.getDivergent().isEmpty()
-        && generation == state.generation()) { // replaced data is no reason to halt
+        && generation == state.generation()) { // do not halt if a resync has replaced the data
       var _ = halt.test(end.getDivergent());
     }
     return CompareReply.newBuilder();
   }
 
   /**
-   * Returns the {@link System#nanoTime} at which the last comparison ended, or at which this node
-   * started if there has been none. Thread-safe.
+   * Returns the {@link System#nanoTime} at which the last scrub (full data comparison) ended, or
+   * the node's startup time if there has been none. Thread-safe.
    */
   public long releasedNanos() {
     return releasedNanos;
   }
 
   /**
-   * Returns the report of the last comparison, whichever leader ran it. While a comparison is in
-   * progress, the result is "running". Thread-safe.
+   * Returns the report of the last scrub (full data comparison), even if a previous leader ran it.
+   * While a scrub is in progress, the result is "running". Thread-safe.
    */
   public ScrubReport report() {
     return isActive() ? RUNNING : report;

@@ -76,7 +76,7 @@ final class StateComparison {
   /** The peer IDs of the members that are still being compared. */
   private final Set<String> compared;
 
-  /** The reason why a member was not compared, or not completely, by peer ID. */
+  /** The reason why a member's data was skipped or only partly compared, keyed by peer ID. */
   private final Map<String, String> unchecked = new TreeMap<>();
 
   /** The description of a member's damaged file, by peer ID. */
@@ -85,7 +85,7 @@ final class StateComparison {
   /** A member's records that differ from the majority's, by peer ID. */
   private final Map<String, MismatchSummary> wrong = new TreeMap<>();
 
-  /** The records on which no majority agrees. */
+  /** A summary of the records that differ between members and have no majority value. */
   private MismatchSummary disputed = MismatchSummary.NONE;
 
   private String disputedBy = "";
@@ -202,9 +202,9 @@ final class StateComparison {
   }
 
   /**
-   * Reads the next range on all members. The first member chooses the end of the range. The others
-   * read up to the same key, or stop earlier if they have more data in it. Returns an empty map if
-   * no member is left.
+   * Reads the next key range on all members and returns their checksums. The first member chooses
+   * the end key. The others read up to the same key, or stop earlier if they have more data in
+   * that range. Returns an empty map if all members have dropped out of the comparison.
    */
   private Map<String, CompareReply> readRange(ColumnFamily family, ByteString from)
       throws InterruptedException {
@@ -374,8 +374,9 @@ final class StateComparison {
   }
 
   /**
-   * Returns whether a majority of voters would remain if the members with wrong data halted. Voters
-   * that were not compared are sent the report, and their responses show whether they are up.
+   * Returns whether a majority of voters would remain if the members with wrong data halted. To
+   * find out whether the voters outside the comparison are running, the method sends them the
+   * scrub report and checks for a response.
    */
   private boolean canHalt(Set<String> requested) throws InterruptedException {
     if (requested.stream().noneMatch(this::isWrong)) {
@@ -425,8 +426,9 @@ final class StateComparison {
   }
 
   /**
-   * Returns a description of a data mismatch that no member resolves by halting, for example
-   * because no majority agrees. Returns an empty string if there is no such mismatch.
+   * Returns a description of a data mismatch that needs an operator, or an empty string if there
+   * is none. Normally a member with wrong data halts by itself, but no member halts if, for
+   * example, no majority agrees on the correct data.
    */
   String dispute(Set<String> requested) {
     String notHalted =

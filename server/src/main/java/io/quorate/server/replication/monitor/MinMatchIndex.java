@@ -47,7 +47,7 @@ public final class MinMatchIndex implements PeriodicTask.Task {
     return index;
   }
 
-  /** Records the index that the leader has sent. Thread-safe. */
+  /** Records the lowest match index among the members, as sent by the leader. Thread-safe. */
   public void onLeaderUpdate(long minIndex) {
     index = minIndex;
   }

@@ -43,7 +43,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
   private TermIndex reported =
-      TermIndex.NONE; // this and later fields are confined to the ticker thread
+      TermIndex.NONE; // mutable state is accessed only by the timer thread
   private long reportedAt;
   private int ticks;
 
@@ -77,8 +77,8 @@ public final class ProgressReporter implements PeriodicTask.Task {
   }
 
   /**
-   * Notes that the leader is waiting for this node's progress, which speeds up reports for one
-   * second. Thread-safe.
+   * Records that a write on the leader is waiting for this node to apply it. For the next second,
+   * this node reports its applied index more often. Thread-safe.
    */
   public void onProgressRequested() {
     requestedAt = nanoTime.getAsLong();
@@ -93,8 +93,8 @@ public final class ProgressReporter implements PeriodicTask.Task {
   }
 
   /**
-   * Returns the number of reports that were sent although the applied index had not changed.
-   * Thread-safe.
+   * Returns the number of heartbeat reports sent to the leader, which are those that repeat an
+   * unchanged applied index. Thread-safe.
    */
   public long heartbeats() {
     return heartbeats.sum();

@@ -84,8 +84,8 @@ public final class ReplicaLagMonitor {
   }
 
   /**
-   * Discards all measurements. Called when this node is not the leader, because they are then out
-   * of date.
+   * Discards all replica lag measurements. Called when this node is not the leader, because only
+   * the leader keeps them current.
    */
   void reset() {
     tracked.clear();
@@ -110,8 +110,9 @@ public final class ReplicaLagMonitor {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
     List<String> reachable = others.stream().filter(replicator::isResponsive).toList();
-    // If no replica is reachable, count the unreachable ones, because the entries that they had
-    // stored were safely replicated when contact was lost.
+    // Measure replication against the reachable replicas. If there are none, use the last known
+    // positions of the unreachable replicas, because the entries that they stored still exist on a
+    // second disk.
     List<String> candidates = reachable.isEmpty() ? others : reachable;
     long highestMatchIndex = candidates.stream().mapToLong(replicator::matchIndex).max().orElse(-1);
     if (others.isEmpty() || highestMatchIndex >= acknowledged) {

@@ -45,7 +45,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Broadcast lastBroadcast;
   private Set<String> notServingReads =
-      Set.of(); // this and later fields are confined to the ticker thread
+      Set.of(); // mutable state is accessed only by the timer thread
   private int ticks;
 
   /**
@@ -128,8 +128,8 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   }
 
   /**
-   * Returns the statuses to export as metrics: all replicas on the leader, and only its own on a
-   * replica.
+   * Returns the replica statuses to export as metrics. The leader exports the status of every
+   * replica, and a replica exports only its own.
    */
   public List<ReplicaStatus> measured() {
     return self().map(List::of).orElseGet(this::all);
@@ -179,10 +179,11 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   }
 
   /**
-   * Estimates this node's replica status when no recent broadcast from the leader includes it.
+   * Estimates this node's replica status when no recent status broadcast from the leader includes
+   * this node.
    *
-   * @param unknown true if no broadcast has arrived since startup. If false and the last broadcast
-   *     omits this node, this node may have sent that broadcast itself as the leader
+   * @param unknown true if no broadcast has arrived since startup. Otherwise the last broadcast is
+   * outdated or omits this node, for example because this node sent it while it was the leader
    */
   private ReplicaStatus estimateOwnStatus(
       Optional<ReplicaStatus> reported, Duration age, boolean unknown) {

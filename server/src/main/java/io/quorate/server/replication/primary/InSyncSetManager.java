@@ -54,8 +54,8 @@ public final class InSyncSetManager implements AutoCloseable {
   private final PeriodicTask thread;
 
   /**
-   * The in-sync set that was last proposed, or null if that proposal definitely did not reach the
-   * log.
+   * The set of in-sync replicas that this primary last proposed, or null if the proposal is known
+   * not to have been appended to the log.
    */
   private volatile @Nullable ReplicaSet proposed;
 
@@ -116,9 +116,10 @@ public final class InSyncSetManager implements AutoCloseable {
   }
 
   /**
-   * Flushes the state machine to disk once it has applied a new in-sync set, so that the set
-   * survives a crash. Otherwise a restarted primary might wait for members that have left the set,
-   * and replicas could not rule out data loss under an earlier write quorum.
+   * Flushes the state machine to disk after the set of in-sync replicas has changed, so that the
+   * change survives a crash. Otherwise a restarted primary might wait for replicas that have left
+   * the set. A restarted replica might also assume an earlier write quorum, under which it could
+   * not rule out data loss.
    */
   private void flushIfChanged(ReplicaSet current) {
     if (!current.equals(flushed)

@@ -21,8 +21,9 @@ final class DivergenceCheck {
   private DivergenceCheck() {}
 
   /**
-   * Returns whether the groups belong to the same cluster but neither epoch descends from the
-   * other.
+   * Returns whether two members of the same cluster have diverged histories. This is the case if
+   * their epochs (primary tenures) are on different branches, so that one is not an ancestor of
+   * the other.
    */
   static boolean haveDiverged(GroupSpec one, GroupSpec other) {
     return one.groupId().equals(other.groupId())
@@ -48,7 +49,7 @@ final class DivergenceCheck {
 
   private static boolean isConflict(PromotionStepReply own, PromotionStepReply other) {
     if (own.hasError() || other.hasError()) {
-      return false; // a member is busy; the next poll will decide
+      return false; // a member is busy, so check again later
     }
     GroupSpec mine = GroupSpec.of(own.getGroup());
     GroupSpec theirs = GroupSpec.of(other.getGroup());

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class EpochPlanner {
   private EpochPlanner() {}
 
-  /** Returns a new ballot that is higher than any ballot that the members have promised. */
+  /**
+   * Returns a new ballot (a proposal number, as in Paxos) that is higher than any that the members
+   * have promised.
+   */
   static Ballot nextBallot(MemberStates before) {
     long last =
         before.byId().values().stream()
@@ -32,7 +35,10 @@ final class EpochPlanner {
     return new Ballot(last + 1, UUID.randomUUID().toString());
   }
 
-  /** Returns a new epoch that starts from a backup and keeps the current write quorum. */
+  /**
+   * Returns the Raft group definition for a new epoch (primary tenure) whose initial data is a
+   * restored backup. The write quorum is unchanged.
+   */
   static GroupSpec fromBackup(
       MemberStates states, Ballot ballot, String firstPrimary, TermIndex start) {
     ReplicaSet known = states.latestInSyncSetInModeOf(firstPrimary);
@@ -85,7 +91,7 @@ final class EpochPlanner {
     Set<String> members = new HashSet<>(known.members());
     members.add(firstPrimary);
     if (elected) {
-      if (forced) { // unreachable members lose their votes until they return
+      if (forced) { // a forced promotion makes unreachable members non-voters
         members.retainAll(sealed.byId().keySet());
       }
       return ReplicaSet.ofVoters(firstPrimary, members, forced, ballot.epoch())
@@ -109,9 +115,9 @@ final class EpochPlanner {
   }
 
   /**
-   * Returns whether the member's applied entries are a prefix of the new epoch's log. If not, the
-   * member must first copy a checkpoint, which the first primary can provide only after its write
-   * quorum is met.
+   * Returns whether the member's applied entries are a prefix of the log that the new primary
+   * starts with. If not, the member must first download a snapshot. The new primary can provide
+   * that snapshot only after enough other members have joined to form its write quorum.
    */
   private static boolean isPrefix(PromotionStepReply member, GroupSpec best) {
     GroupSpec group = GroupSpec.of(member.getGroup());
@@ -140,7 +146,8 @@ final class EpochPlanner {
       boolean modeRecorded) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
-    // Merge both member lists, because a node whose group is closed may report an incomplete one.
+    // Merge both member lists, because a node whose Raft group is not running may report an
+    // incomplete list.
     for (GroupSpec group : List.of(last, sealed.group())) {
       for (GroupSpec.Member peer : group.peers()) {
         boolean votes = initialSet.hasVote(peer.id());

@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node in the cluster's latest epoch. A background thread periodically enters any epoch
- * that started while the node was offline, and retries opening the Raft group after a failure. If a
- * promotion froze this node's log and then never completes, the thread starts a new promotion.
+ * Keeps this node in the cluster's latest epoch (the tenure of a primary). A background thread
+ * moves the node into any epoch that started while it was offline, and retries opening the Raft
+ * group after a failure. If a promotion has frozen this node's log but never completes, the thread
+ * starts a new promotion.
  */
 public final class EpochWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EpochWatcher.class);
@@ -75,7 +76,8 @@ public final class EpochWatcher implements AutoCloseable {
     if (acceptor.waitingTime().isZero()) {
       lastFailure = "";
     }
-    // Add jitter, or the members would keep preempting each other's ballots.
+    // Add jitter. Otherwise the members would restart the stalled promotion at the same time and
+    // keep preempting each other.
     Duration timeout = SEALED_TIMEOUT.plusMillis(ThreadLocalRandom.current().nextLong(3000));
     if (acceptor.waitingTime().compareTo(timeout) > 0) {
       try {
@@ -92,8 +94,8 @@ public final class EpochWatcher implements AutoCloseable {
   }
 
   /**
-   * Returns why the last attempt to enter the latest epoch failed, or an empty string if no failure
-   * is known.
+   * Returns why this node last failed to follow the cluster into its latest epoch (primary
+   * tenure), or an empty string if no failure is known.
    */
   public String failureReason() {
     return lastFailure;

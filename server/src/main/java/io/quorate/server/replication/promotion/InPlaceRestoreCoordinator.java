@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restores a running cluster from a backup that its members have already copied, by starting a new
- * epoch from that backup.
+ * epoch (primary tenure) from that backup.
  *
- * <p>Each member switches atomically: it has its old log until it enters the new epoch, and
- * afterward the complete backup plus an entry that outranks all old logs. Therefore, whichever
- * nodes crash and whenever they do, the next promotion that reaches a majority finds either all
- * previously acknowledged writes or the backup.
+ * <p>Each member switches atomically. Before the switch it has its old log. Afterward it has the
+ * complete backup, plus a log entry that is newer than every old log. Even if nodes crash during
+ * the restore, the next promotion that reaches a majority therefore finds either all previously
+ * acknowledged writes or the backup.
  */
 final class InPlaceRestoreCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(InPlaceRestoreCoordinator.class);
 
   /**
-   * How long the members may take to export the rolled-back writes and open their copy of the
-   * backup.
+   * How long the members may take to complete a restore. Each member must save the writes that the
+   * restore discards and open its copy of the backup.
    */
   private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(5);
 
@@ -56,7 +56,8 @@ final class InPlaceRestoreCoordinator {
   }
 
   /**
-   * Performs or plans the restore. All members discard the writes that were made after the backup.
+   * Restores the cluster from the backup, or only reports the effect if the request is a dry run.
+   * A restore discards all writes that were made after the backup.
    */
   PromotionReply run(PromotionRequest request) {
     TermIndex backupEnd = new TermIndex(request.getBackupTerm(), request.getBackupIndex());
@@ -116,8 +117,8 @@ final class InPlaceRestoreCoordinator {
         next.epoch());
     MemberStates after;
     try {
-      // Send to all members concurrently, since any of them can become the leader. A member
-      // without the backup must copy it from one of them.
+      // Send the request to switch to the backup to all members concurrently, because any of them
+      // can become the leader. A member that lacks the backup copies it from another member.
       rpc.awaitServing(
           next,
           sealed,

@@ -40,9 +40,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns a copy without the members that have been removed according to the most up-to-date log,
-   * although an older log still lists them. A removed member that responded is kept as long as a
-   * quorum may need it.
+   * Returns a copy that omits the members whose removal is recorded in the most up-to-date log,
+   * but which a lagging member still lists. A removed member that responded is kept if it may be
+   * needed for a quorum.
    */
   MemberStates withoutRemoved() {
     PromotionStepReply best = best();
@@ -63,9 +63,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the id of the member that should start the next epoch, which must have the most
-   * up-to-date log. Ties are broken in favor of a member with data, then the target, then a member
-   * that can accept writes, then the previous primary.
+   * Returns the ID of the member that should be the first primary after the promotion. That member
+   * must have the most up-to-date log. Ties are broken in this order: a member with data, the
+   * requested target, a member that can accept writes, and the previous primary.
    */
   String firstPrimary(String target) {
     PromotionStepReply best = best();
@@ -83,22 +83,28 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         .orElseThrow();
   }
 
-  /** Returns whether the next epoch may start with an election if the given member starts it. */
+  /**
+   * Returns whether the members can elect a leader directly after a promotion that starts from the
+   * given member's log. If not, that member must first serve as a fixed primary.
+   */
   boolean canStartWithElection(String firstPrimary) {
     Set<String> voters = new HashSet<>(latestInSyncSet().members());
     voters.add(firstPrimary);
     return Quorums.canStartWithElection(voters, inDoubt());
   }
 
-  /** Returns whether all in-sync sets that may be in effect have the same members. */
+  /**
+   * Returns whether no membership change is pending, that is, whether the applied and the possibly
+   * uncommitted in-sync replica sets all have the same members.
+   */
   private boolean isMembershipStable() {
     return inDoubt().stream().map(ReplicaSet::members).distinct().count() == 1;
   }
 
   /**
-   * Returns whether no member can start an epoch without data loss. This happens if the epoch needs
-   * a fixed primary first, but only a witness, which cannot be a primary, has the most up-to-date
-   * log.
+   * Returns whether the promotion cannot proceed without data loss. This happens if the cluster
+   * must start with a fixed primary, but only a witness has the most up-to-date log. A witness
+   * stores no data, so it cannot be the primary.
    */
   boolean isStuck(String target) {
     String firstPrimary = firstPrimary(target);
@@ -111,14 +117,18 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return new TermIndex(reply.getLastTerm(), reply.getLastIndex());
   }
 
-  /** Returns whether the member's log contains entries of its current epoch. */
+  /**
+   * Returns whether the member's log contains entries from its current epoch (the tenure of a
+   * primary).
+   */
   static boolean hasEntries(PromotionStepReply reply) {
     return TermHistory.epochOf(reply.getLastTerm()) >= reply.getGroup().getEpoch();
   }
 
   /**
-   * Returns the in-sync sets that may be in effect: those in the most up-to-date log, followed by
-   * those of later epochs that other members have entered.
+   * Returns every in-sync replica set that may be in effect, since the latest changes may not have
+   * committed. The sets from the most up-to-date log come first. They are followed by the sets of
+   * any later epochs (primary tenures) that other members have entered.
    */
   List<ReplicaSet> inDoubt() {
     List<ReplicaSet> known = new ArrayList<>(decoded(best()).toList());
@@ -166,8 +176,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the id of the primary or the elected leader, or an empty string if leaders are elected
-   * and no responding member is serving as one.
+   * Returns the ID of the primary or the elected leader. Returns an empty string if the cluster
+   * uses elections and no responding member is the leader.
    */
   String leader() {
     ReplicaSet last = latestInSyncSet();
@@ -202,8 +212,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
 
   /**
    * Throws a {@code RequestException} unless enough members have copied the backup for an in-place
-   * restore. They must form a write quorum, and the remaining members must be unable to continue
-   * without them.
+   * restore. The members with the backup must form a write quorum, and the members without it must
+   * be too few to form a quorum of their own.
    */
   void checkBackupCopied(TermIndex backup) {
     if (byId.isEmpty() || !loss().isNone() || !isMembershipStable()) {
@@ -284,8 +294,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the members whose damaged logs may have contained entries that the most up-to-date log
-   * lacks. These members cannot confirm that nothing is lost.
+   * Returns the members whose logs are damaged and may have lost entries that no other responding
+   * member has. These members cannot be relied on to show that a promotion loses no writes.
    */
   Set<String> damaged() {
     TermIndex bestEnd = end(best());
@@ -357,8 +367,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns sentences to append to a message that describe the data loss of continuing with these
-   * members, or an empty string if nothing is lost.
+   * Describes the writes that would be lost if the promotion continued with only the responding
+   * members. Returns sentences to append to an operator message, or an empty string if nothing
+   * would be lost.
    */
   String describeLoss() {
     Loss loss = loss();

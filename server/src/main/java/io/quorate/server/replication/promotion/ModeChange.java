@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
- * A change of the replication mode. It is implemented as a promotion of the current leader into a
- * new epoch that records the mode, so it needs no protocol or log entry of its own (design 038).
+ * A change of the replication mode. The change is implemented by promoting the current leader
+ * again, which starts a new epoch (primary tenure) that records the new mode. It therefore needs
+ * no protocol or log entry type of its own (design 038).
  *
  * @param mode async, semi-sync or sync
  * @param syncQuorum the number of replicas that sync mode waits for; 1 in the other modes
@@ -104,7 +105,10 @@ record ModeChange(String mode, int syncQuorum) {
     }
   }
 
-  /** Rejects a mode in which the cluster could not accept writes. */
+  /**
+   * Rejects the new replication mode if the cluster has too few up-to-date replicas to accept
+   * writes in that mode.
+   */
   private void checkReplicas(MemberStates states) {
     boolean elected = states.latestInSyncSet().elected();
     int required =
@@ -141,7 +145,7 @@ record ModeChange(String mode, int syncQuorum) {
     }
   }
 
-  /** Returns whether the current epoch records this mode. */
+  /** Returns whether this replication mode is already persisted as the cluster's current mode. */
   boolean isRecordedIn(MemberStates states) {
     ReplicaSet current = states.latestInSyncSetInModeOf(states.leader());
     return states.group().recordsMode()

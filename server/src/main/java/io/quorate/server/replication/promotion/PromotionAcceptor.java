@@ -37,8 +37,8 @@ public final class PromotionAcceptor {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * How long a state query waits for a running step before it reports the node as busy. A step that
-   * opens the state store can take minutes.
+   * How long a state query waits for another promotion request to finish before reporting this
+   * node as busy. A request that opens the state store can take minutes.
    */
   private static final Duration QUERY_LOCK_TIMEOUT = Duration.ofMillis(300);
 
@@ -48,8 +48,8 @@ public final class PromotionAcceptor {
   private final ReentrantLock step = new ReentrantLock();
 
   /**
-   * The {@link System#nanoTime} at which this node last froze its log for a promotion or entered an
-   * epoch.
+   * The {@link System#nanoTime} at which this node last made progress in a promotion, by freezing
+   * its log or by entering the new epoch. It is used to detect a stalled promotion.
    */
   private volatile long waitingSinceNanos = System.nanoTime();
 
@@ -79,8 +79,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns this node's group with its latest known members. Throws a {@code RequestException} if
-   * the node belongs to no group.
+   * Returns this node's Raft group with its latest known members. Throws a {@code
+   * RequestException} if the node has not joined a cluster.
    */
   GroupSpec group() {
     return participant
@@ -90,8 +90,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns this node's group with all members that may know of a later epoch. Throws a {@code
-   * RequestException} if the node belongs to no group.
+   * Returns this node's Raft group, including every member that could tell this node about a more
+   * recent promotion. Throws a {@code RequestException} if the node has not joined a cluster.
    */
   GroupSpec lastKnownGroup() throws IOException {
     Optional<GroupSpec> current = participant.group();
@@ -100,8 +100,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Persists the current members, so that the node can query them for a later epoch after a
-   * restart.
+   * Persists the current member list, so that after a restart this node can ask the members
+   * whether a new primary was promoted in the meantime.
    */
   void persistMembers() {
     Optional<GroupSpec> current = participant.group();
@@ -118,8 +118,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns whether this node may enter the given epoch, which it may not if it has promised a
-   * later ballot.
+   * Returns whether this node may enter the given epoch (primary tenure). As in Paxos, the node
+   * must refuse if it has promised a higher ballot.
    */
   boolean accepts(GroupSpec next) {
     return directory
@@ -129,8 +129,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Executes the requested step and returns this node's state. A rejection is returned as an error
-   * in the reply rather than thrown.
+   * Executes one request from the promotion coordinator and returns this node's state. A rejection
+   * is returned as an error in the reply rather than thrown.
    */
   public PromotionStepReply handle(PromotionStepRequest request) {
     PromotionStepReply.Builder reply =
@@ -180,7 +180,7 @@ public final class PromotionAcceptor {
     if (!request.hasQuery()) {
       if (!step.tryLock()) {
         if (isForLaterEpoch(request)) {
-          participant.stopCopying(); // the checkpoint is for a superseded epoch
+          participant.stopCopying(); // abort the snapshot download for the older epoch
         }
         step.lock();
       }
@@ -194,7 +194,10 @@ public final class PromotionAcceptor {
     }
   }
 
-  /** Returns whether the request is for a later epoch than the one that this node has promised. */
+  /**
+   * Returns whether the request belongs to a newer promotion, with a higher epoch number, than the
+   * last one that this node agreed to.
+   */
   private boolean isForLaterEpoch(PromotionStepRequest request) {
     long requestedEpoch =
         request.hasSeal()
@@ -227,9 +230,9 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Seals this node, which means that it promises the ballot and stops accepting log entries. The
-   * order matters: the promise is persisted, then the log is frozen, and only then is the log's
-   * last position reported. A primary accepts writes until the promise is persisted.
+   * Promises the ballot, as a Paxos acceptor does, and stops accepting log entries. The order
+   * matters: the promise is persisted, then the log is frozen, and only then is the last log
+   * position reported. A primary keeps accepting writes until the promise is persisted.
    */
   @GuardedBy("step")
   private void seal(Seal seal) {
@@ -264,7 +267,10 @@ public final class PromotionAcceptor {
     }
   }
 
-  /** Enters the given epoch, either as its first primary or as a replica. */
+  /**
+   * Moves this node into the epoch (primary tenure) that a promotion has started, either as the
+   * new primary or as a replica.
+   */
   @GuardedBy("step")
   private void enter(GroupSpec described) throws IOException {
     GroupSpec next = described.withInitialVoters();
@@ -295,8 +301,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Verifies, if this node is the epoch's first primary, that its log ends exactly where the epoch
-   * starts.
+   * Verifies that this node's log ends exactly at the position that the promotion coordinator
+   * chose as the start of the new epoch. Does nothing unless this node is the new primary.
    */
   @GuardedBy("step")
   private void checkStartPosition(GroupSpec next) throws IOException {
@@ -335,8 +341,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns how long this node has been waiting for an epoch to start, or zero if it is not
-   * waiting.
+   * Returns how long this node has been waiting for a promotion to complete since freezing its
+   * log, or zero if it is not waiting.
    */
   Duration waitingTime() {
     return isSealed() || !participant.hasLeader()
@@ -351,8 +357,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Opens this node's Raft group, unless it is already open or the node has promised a ballot for a
-   * later epoch. May be called again after a failure.
+   * Opens this node's Raft group, unless the group is already open or the node is waiting for a
+   * promotion to complete. May be called again after a failure.
    */
   public void open() throws IOException {
     step.lock();
@@ -365,7 +371,7 @@ public final class PromotionAcceptor {
     }
   }
 
-  /** Closes this node's group and reopens it from the files that are then on disk. */
+  /** Closes this node's Raft group and reopens it from the files on disk. */
   public void reopen() throws IOException {
     step.lock();
     try {

@@ -29,16 +29,16 @@ import java.util.function.UnaryOperator;
  */
 public final class PromotionCoordinator {
   /**
-   * The advice for an operator when no data-bearing member can obtain the entries that only a
-   * witness has.
+   * The advice to give an operator when only a witness (a voter without data) has the newest log
+   * entries and no other member can fetch them.
    */
   public static final String WITNESS_ADVICE =
       "If no node with data can still fetch the witness's log, stop the witness and run `quorate"
           + " recover apply --accept-loss`; writes that exist only in its log will be lost";
 
   /**
-   * How long a running promotion makes other nodes reject promotion requests. The limit exists
-   * because a promotion that takes longer may be stuck.
+   * The maximum time for which other nodes reject promotion requests because this node is already
+   * coordinating one. A promotion that takes longer may be stuck, and must not block new attempts.
    */
   private static final Duration CLAIM_TIMEOUT = PromotionExecutor.CATCH_UP_TIMEOUT.plusSeconds(5);
 
@@ -57,8 +57,8 @@ public final class PromotionCoordinator {
   private final AtomicBoolean requestInProgress = new AtomicBoolean();
 
   /**
-   * Whether this node has moved from an older epoch to the latest one automatically, and has not
-   * notified the leader yet.
+   * Whether this node has just rejoined the cluster after missing a promotion, and has yet to
+   * notify the leader.
    */
   private volatile boolean rejoined;
 
@@ -111,8 +111,8 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Restarts a stalled promotion on behalf of a member that has waited too long. The new ballot
-   * preempts any other coordinator.
+   * Restarts a stalled promotion after this node's log has been frozen for too long. The new
+   * attempt uses a higher ballot (proposal number), which preempts any other coordinator.
    */
   void resume(String leader) {
     runExclusively(
@@ -151,8 +151,8 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Returns whether a needed replica has not responded: either the requested target, or any replica
-   * if the promotion would otherwise risk data loss.
+   * Returns whether the promotion needs a replica that has not responded. The requested target is
+   * always needed. Any other replica is needed if promoting without it would risk data loss.
    */
   private static boolean lacksReplica(MemberStates states, PromotionRequest request) {
     return (states.loss().isNone()
@@ -209,11 +209,12 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Enters the cluster's latest epoch if this node is in an earlier one.
+   * Moves this node into the cluster's latest epoch (primary tenure) if the node has missed a
+   * promotion.
    *
    * @return whether this node was in an earlier epoch
    * @throws RequestException if a member has a diverged history, or if the leader of the latest
-   *     epoch does not admit this node
+   * epoch does not admit this node
    */
   public boolean followLatest() throws IOException {
     GroupSpec mine = acceptor.lastKnownGroup();

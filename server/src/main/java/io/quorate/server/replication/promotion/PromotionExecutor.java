@@ -33,8 +33,8 @@ final class PromotionExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(PromotionExecutor.class);
 
   /**
-   * The lag, in entries, at which the target counts as caught up. It can fetch that many within
-   * milliseconds.
+   * The lag, in log entries, within which the replica to be promoted counts as caught up. The
+   * replica can fetch that many entries within milliseconds.
    */
   private static final long CAUGHT_UP_LAG = 100;
 
@@ -42,8 +42,8 @@ final class PromotionExecutor {
   static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The maximum number of attempts. One retry is needed if another member had the most up-to-date
-   * log, and one if another coordinator was faster.
+   * The maximum number of attempts per promotion. A retry is needed if a member other than the
+   * target has the most up-to-date log, or if a competing coordinator wins the race.
    */
   private static final int MAX_ATTEMPTS = 4;
 
@@ -57,12 +57,15 @@ final class PromotionExecutor {
    */
   private boolean begun;
 
-  /** The last epoch that a member was asked to start, or 0 if there is none. */
+  /**
+   * The number of the last epoch (primary tenure) that this promotion asked a member to start, or
+   * 0 if there is none.
+   */
   private long startedEpoch;
 
   /**
-   * The ID of the member to promote, if the last epoch was started without that member having
-   * frozen its log; otherwise an empty string.
+   * The ID of the member to promote if that member failed to freeze its log in the last promotion
+   * attempt, or an empty string otherwise.
    */
   private String unsealedTarget = "";
 
@@ -72,10 +75,13 @@ final class PromotionExecutor {
    */
   private String unsealedReason = "";
 
-  /** The description of the accepted data loss, to be appended to the result message. */
+  /**
+   * A description of the data loss that the operator accepted, to be appended to the promotion's
+   * result message.
+   */
   private String lossNote = "";
 
-  /** The description of a lowered write quorum, to be appended to the result message. */
+  /** A note that the promotion lowered the write quorum, to be appended to the result message. */
   private String loweredQuorumNote = "";
 
   /**
@@ -140,7 +146,9 @@ final class PromotionExecutor {
     }
   }
 
-  /** Checks the outcome of the first attempt, and makes further attempts if it did not succeed. */
+  /**
+   * Checks whether the first promotion attempt succeeded, and retries the promotion if it did not.
+   */
   private PromotionReply retryUntilDone(Plan plan, String firstTarget, Deadline deadline) {
     Retry last = new Retry(firstTarget, "");
     for (int attempts = 1; ; attempts++) {
@@ -174,7 +182,10 @@ final class PromotionExecutor {
     }
   }
 
-  /** Waits until the target has caught up or the deadline passes, and returns the latest states. */
+  /**
+   * Waits until the replica to be promoted has caught up or the deadline passes, and returns the
+   * members' latest states.
+   */
   private MemberStates awaitCatchUp(
       MemberStates initial, String target, boolean elected, Deadline deadline) {
     MemberStates states = initial;
@@ -218,8 +229,8 @@ final class PromotionExecutor {
       return; // a member stopped responding after the first query
     }
     String firstPrimary = sealed.firstPrimary(target);
-    // If an election is not safe yet, start with a fixed primary; the next attempt switches to
-    // elections.
+    // If a leader election is not safe yet, promote a fixed primary first. The next promotion
+    // attempt then enables elections.
     boolean startsWithElection =
         elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
     boolean upgraded = planner.modeChange() != null || before.notUpgraded().isEmpty();
@@ -235,7 +246,7 @@ final class PromotionExecutor {
     unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
     unsealedReason =
         before.byId().containsKey(target)
-            ? " could not be sealed: it rejected the request or did not respond in time; see its"
+            ? " did not stop accepting entries: it rejected the request or timed out; see its"
                 + " log"
             : " stopped responding during the promotion";
     startedEpoch = epoch;
@@ -243,8 +254,9 @@ final class PromotionExecutor {
     if (PromotionRpc.awaitReply(rpc.enter(member, next)).isEmpty()) {
       return; // the outcome is unknown; the next attempt uses a higher ballot
     }
-    // The other members enter the epoch now, or when their EpochWatcher next polls. The first
-    // primary needs some of them before it can accept writes.
+    // Tell the other members to follow the new primary, which needs some of them before it can
+    // accept writes. A member that misses this request catches up when its EpochWatcher next
+    // polls.
     List<CompletableFuture<PromotionStepReply>> following = new ArrayList<>();
     for (GroupSpec.Member other : next.peers()) {
       if (!other.id().equals(firstPrimary)) {

@@ -62,8 +62,8 @@ final class PromotionFailure {
   }
 
   /**
-   * Returns sentences to append to the error that explain how members whose logs are frozen return
-   * to service, or an empty string if no member is waiting.
+   * Returns advice for the operator on members whose logs a failed promotion has left frozen. The
+   * advice is appended to the error message, and is empty if there are no such members.
    */
   static String recoveryAdvice(MemberStates states) {
     if (!states.isAnySealed() || states.acceptsWrites(states.leader())) {

@@ -45,12 +45,15 @@ public interface PromotionParticipant {
     }
   }
 
-  /** Returns the group with its current members, or empty if the group is not open. */
+  /**
+   * Returns the Raft group with its current members, or empty if the group is not running on this
+   * node.
+   */
   Optional<GroupSpec> group();
 
   /**
-   * Returns the group with the members that are recorded on disk, for use while the group is not
-   * open.
+   * Returns the Raft group with the members that are recorded on disk, for use while the group is
+   * not running.
    */
   Optional<GroupSpec> storedGroup() throws IOException;
 
@@ -72,29 +75,29 @@ public interface PromotionParticipant {
   void seal();
 
   /**
-   * Returns whether the node already has all data that the given epoch starts from, so that {@link
-   * #enter} will be fast.
+   * Returns whether this node already has all the data that the new primary starts with, so that
+   * {@link #enter} will be fast.
    */
   boolean canContinueIn(GroupSpec next);
 
-  /** Closes the group. The node serves no requests until {@link #enter} is called. */
+  /** Closes this node's Raft group. The node serves no requests until {@link #enter} is called. */
   void leave();
 
   /**
-   * Returns whether this node knows of a leader in its current epoch, which shows that the epoch
-   * has started.
+   * Returns whether this node has seen a leader since the last promotion, which shows that the
+   * promotion took effect.
    */
   boolean hasLeader();
 
   /**
-   * Aborts an {@link #enter} call that is copying a checkpoint from another member. May be called
-   * from any thread.
+   * Aborts an {@link #enter} call that is downloading a snapshot from another member. May be
+   * called from any thread.
    */
   void stopCopying();
 
   /**
-   * Moves the open group into the given epoch, or opens the group in that epoch, and starts serving
-   * requests.
+   * Starts serving requests in the given epoch (the tenure of a primary). Opens the Raft group
+   * first if it is closed.
    */
   void enter(GroupSpec group) throws IOException;
 }

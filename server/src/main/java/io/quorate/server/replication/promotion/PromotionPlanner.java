@@ -25,7 +25,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
    */
   static final long MAX_LAG = 1000;
 
-  /** The next step after an attempt. */
+  /** The action to take after a promotion attempt: finish or retry. */
   sealed interface Step {}
 
   /**
@@ -36,10 +36,10 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   record Finish(String remark) implements Step {}
 
   /**
-   * Another attempt is needed.
+   * The decision to make another promotion attempt.
    *
-   * @param target the id of the member to promote, which may differ from the requested one
-   * @param lastRejection the most recent reason for giving up a target, or an empty string
+   * @param target the ID of the member to promote, which may differ from the requested one
+   * @param lastRejection the reason why the previous target was rejected, or an empty string
    */
   record Retry(String target, String lastRejection) implements Step {}
 
@@ -110,8 +110,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
               .formatted(states.name(target)));
     }
     checkMembers(states, elected);
-    // A member whose log was left frozen by an earlier promotion can return to service only in a
-    // new epoch.
+    // Even if the target is already the primary, promote it again if an earlier promotion left a
+    // member's log frozen. Only a completed promotion unfreezes that log.
     if (isComplete(states, target, elected) && !states.isAnySealed()) {
       throw RequestException.refused(
           elected
@@ -176,7 +176,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
       }
       next = new Retry(states.firstPrimary(""), rejection.get()); // any primary is better than none
     }
-    // The operator accepted only the loss that was computed from the first query.
+    // Do not risk losing more data than the operator agreed to. The operator's consent was based
+    // on the members that responded before the promotion began.
     if (!states.loss().isNone()
         && !(request.getAcceptLoss() && states.byId().keySet().containsAll(plan.responders()))) {
       throw RequestException.refused("too few members are reachable to continue without data loss");
@@ -223,7 +224,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Returns whether the current leader is an acceptable result of a request that named no target.
+   * Returns whether the promotion can finish with the current leader, which is possible only if
+   * the request did not name a member to promote.
    */
   private static boolean isAcceptableLeader(
       PromotionRequest request, MemberStates states, String formerLeader) {
@@ -244,8 +246,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Returns the reason why the member to promote cannot accept writes. Returns empty if it can, or
-   * if no other member can either.
+   * Returns the reason why the member to promote cannot accept writes. Returns empty if the member
+   * can accept writes, or if no other member would be a better choice.
    */
   private static Optional<String> unfitReason(MemberStates states, String target) {
     return Optional.ofNullable(states.byId().get(target))

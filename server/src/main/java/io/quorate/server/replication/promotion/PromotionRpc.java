@@ -48,8 +48,8 @@ final class PromotionRpc {
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * The timeout for a request to enter an epoch, during which the first primary opens its state
-   * store and log.
+   * The timeout for the request that completes a promotion on a member. It is long because the new
+   * primary must open its state store and log.
    */
   static final Duration ENTER_TIMEOUT = Duration.ofSeconds(60);
 
@@ -65,9 +65,9 @@ final class PromotionRpc {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
   /**
-   * The interval for polling all members while a new epoch starts. It is longer than the interval
-   * for polling only the new primary, because a member that has not entered the epoch must open its
-   * state store to respond.
+   * The interval for polling all members while waiting for a promotion to take effect. Polling
+   * them is more expensive than polling only the new primary, because a member whose log is still
+   * frozen must open its state store to respond.
    */
   private static final Duration POLL_ALL_INTERVAL = Duration.ofMillis(100);
 
@@ -170,12 +170,12 @@ final class PromotionRpc {
   }
 
   /**
-   * Seals the members (has them promise the ballot and freeze their logs) and returns their states.
-   * The leader is sealed first, so that its last writes reach the target. If sealing the leader
-   * fails, the other members are sealed only if they form a quorum without it.
+   * Asks the members to promise the ballot (as in Paxos) and freeze their logs, and returns their
+   * states. The leader is asked first, so that its last writes reach the member to promote. If
+   * that request fails, the other members are asked only if they form a quorum without the leader.
    *
    * @throws RequestException if the leader rejects the request and the other members are not a
-   *     quorum; no member is sealed in that case
+   * quorum; no log is frozen in that case
    */
   MemberStates seal(MemberStates before, Ballot ballot, String target, boolean elected) {
     Seal.Builder seal = Seal.newBuilder();
@@ -216,9 +216,10 @@ final class PromotionRpc {
   }
 
   /**
-   * Returns whether the primary and its successor alone form a quorum. The successor then needs no
-   * separate request to freeze its log: it does so when it is asked to start the epoch, and it
-   * rejects that request unless it has the primary's entire log.
+   * Returns whether the primary and its successor alone form a quorum. In that case the
+   * coordinator can skip the request that freezes the successor's log. The successor freezes its
+   * log when it is asked to become the primary, and refuses unless it has the old primary's entire
+   * log.
    */
   private static boolean isQuorumWithSuccessor(MemberStates before, String leader, String target) {
     PromotionStepReply successor = before.byId().get(target);
@@ -235,8 +236,8 @@ final class PromotionRpc {
   }
 
   /**
-   * Asks a member to enter the epoch. The future completes with the member's reply once it has done
-   * so.
+   * Asks a member to enter the new epoch (primary tenure), which completes the promotion on that
+   * member. The future completes with the member's reply.
    */
   CompletableFuture<PromotionStepReply> enter(GroupSpec.Member member, GroupSpec next) {
     return send(member, request(next), ENTER_TIMEOUT);
@@ -370,7 +371,10 @@ final class PromotionRpc {
     return probe(member).handle((_, failure) -> failure == null).join();
   }
 
-  /** Sends a liveness probe. A member responds to it immediately, even in the middle of a step. */
+  /**
+   * Sends a liveness probe. A member responds immediately, even while it is executing another
+   * promotion request.
+   */
   private CompletableFuture<PromotionStepReply> probe(GroupSpec.Member member) {
     return send(member, request(QueryState.newBuilder().setBrief(true).build()), PROBE_TIMEOUT);
   }

@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores this node's writes that the cluster has rolled back, so that an operator can inspect and
- * replay them (design record 042). Each rollback is a set of files named after the epoch; its
- * description file is written last. Thread-safe.
+ * Stores the writes that a forced promotion or a restore discarded on this node, so that an
+ * operator can inspect and replay them (design record 042). Each rollback is a set of files named
+ * after the epoch. The file that describes the rollback is written last. Thread-safe.
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
@@ -49,7 +49,8 @@ public final class RollbackStore {
    */
   private static final String OPERATIONS = ".jsonl";
 
-  // One file of length-delimited messages for each RollbackPart.
+  // The suffixes of a rollback's binary files, each of which contains length-delimited protobuf
+  // messages.
   private static final String RECORDS = ".keys";
   private static final String CHANGES = ".changes";
   private static final String REPLAY_WRITES = ".replays";
@@ -72,8 +73,8 @@ public final class RollbackStore {
   }
 
   /**
-   * Saves the writes that the log and state contain after {@code end}, unless they have already
-   * been saved. Returns empty if there are no client writes among them.
+   * Saves the writes after log position {@code end}, which are about to be rolled back, unless
+   * they have already been saved. Returns empty if there are no client writes among them.
    */
   public Optional<Rollback> add(
       GroupSpec former, GroupSpec next, Path log, StateView state, TermIndex end)
@@ -122,8 +123,8 @@ public final class RollbackStore {
   }
 
   /**
-   * Returns whether some rolled-back writes are missing, because the log or the change log starts
-   * after the point where the two histories diverge.
+   * Returns whether some rolled-back writes cannot be saved, because the Raft log or the change
+   * log has been trimmed past the last entry that is kept.
    */
   private static boolean isIncomplete(Path log, StateView state, long end) throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(log);
@@ -206,7 +207,8 @@ public final class RollbackStore {
   }
 
   /**
-   * Adds the path of the operations file and the position of its last operation to the description.
+   * Returns the rollback's description with two fields added: the path of the file that lists the
+   * rolled-back operations, and the log position of the last one.
    */
   private Rollback withOperations(Rollback rollback) {
     Path file = directory.resolve(rollback.getName() + OPERATIONS);

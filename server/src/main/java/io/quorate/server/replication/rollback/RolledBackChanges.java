@@ -53,8 +53,9 @@ final class RolledBackChanges {
   }
 
   /**
-   * Collects the rolled-back changes from the change log, starting at sequence number {@code from}.
-   * The headers of those that may have been committed are written to the file {@code headers}.
+   * Collects the rolled-back changes from the change log, starting at sequence number {@code
+   * from}. For each change that may have been committed, the log position and affected keys are
+   * written to the file {@code headers}.
    */
   void collect(long from, Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
@@ -98,8 +99,9 @@ final class RolledBackChanges {
   }
 
   /**
-   * Returns whether the rolled-back entries neither changed a key or document nor resolved an
-   * operation whose outcome was unknown to its client.
+   * Returns whether the rolled-back entries had no effect that a client could see. An entry has
+   * such an effect if it changed a key or document. It also has one if it canceled a timed-out
+   * write because the client asked for that write's outcome.
    */
   boolean isEmpty() {
     return records.isEmpty() && !hasAbandonments;
@@ -117,7 +119,9 @@ final class RolledBackChanges {
     return collections.size();
   }
 
-  /** Writes the last value of each key and document; the file is durable on return. */
+  /**
+   * Writes the last rolled-back value of each key and document to the file, and fsyncs the file.
+   */
   void writeRecords(Path file) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
       for (var changed : records.entrySet()) {

@@ -100,7 +100,10 @@ final class RolledBackOperations implements AutoCloseable {
     }
   }
 
-  /** Reads the position and ID of each operation in a file; a missing file has none. */
+  /**
+   * Reads the log position and ID of each operation in the file. Returns an empty list if the file
+   * does not exist.
+   */
   static List<ChangeHeader> operations(Path file) throws IOException {
     var operations = new ArrayList<ChangeHeader>();
     if (Files.exists(file)) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Creates checkpoints of this node's state. */
+/** Creates checkpoints (on-disk snapshots) of this node's state for other nodes to download. */
 @FunctionalInterface
 public interface CheckpointFactory {
   /**
@@ -18,9 +18,9 @@ public interface CheckpointFactory {
   Contents create(Path directory, String member) throws IOException;
 
   /**
-   * Adds search index files to the checkpoint, so that the receiver does not have to rebuild them.
-   * The files are optional, and receivers that run an older Quorate release ignore them. Unreadable
-   * indexes are skipped.
+   * Adds search index files to the snapshot, so that the receiver does not have to rebuild the
+   * indexes. The files are optional, and receivers that run an older Quorate release ignore them.
+   * Unreadable indexes are skipped.
    */
   default List<ManifestFile> addIndexes(Path directory, String member) {
     return List.of();

@@ -66,8 +66,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   private long bytesFromNetwork;
 
   /**
-   * The ID of the checkpoint in which a corrupt file was last received. Accessed only by the fetch
-   * thread.
+   * The ID of the last snapshot in which a downloaded file failed its checksum. Accessed only by
+   * the fetch thread.
    */
   private String corruptId = "";
 
@@ -77,9 +77,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Thread thread;
 
-  /**
-   * Supplies checkpoint files that the receiver already has, so that they need not be downloaded.
-   */
+  /** Supplies local copies of snapshot files, so that those files need not be downloaded. */
   @FunctionalInterface
   public interface LocalFiles {
     /**
@@ -144,17 +142,17 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Fetches a checkpoint of the group at or above a log index from one of the given nodes. A
-   * suitable checkpoint that is already staged is returned without contacting any node. If a fetch
-   * is in progress, returns its result regardless of the arguments, because Ratis repeats its
-   * install-snapshot notification.
+   * Downloads a checkpoint (state snapshot) at or above a log index from one of the given nodes.
+   * If a suitable checkpoint has already been downloaded, it is returned without contacting any
+   * node. If a download is in progress, its future is returned regardless of the arguments,
+   * because Ratis repeats its install-snapshot notification.
    *
    * @param addresses the {@code host:port} addresses of the nodes in order of preference; the next
-   *     is tried after an attempt that makes no progress
+   * is tried after an attempt that makes no progress
    * @param minimumIndex the lowest acceptable index, which is the leader's first log index minus 1
    * @return a future that fails with the last error after {@link TransferConfig#attempts}
-   *     consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
-   *     insufficient; data already received is kept for the next fetch
+   * consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
+   * insufficient; data already received is kept for the next fetch
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
@@ -177,8 +175,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Fetches a checkpoint like {@link #fetch(List, String, long)}, for callers that cannot tell from
-   * the index alone whether a checkpoint is acceptable.
+   * Downloads a snapshot like {@link #fetch(List, String, long)}, but uses a predicate instead of
+   * a minimum log index to decide which snapshots are acceptable.
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       List<String> addresses, String groupId, Requirement requirement) {
@@ -223,8 +221,8 @@ public final class CheckpointFetcher implements AutoCloseable {
       result.completeExceptionally(RequestException.unavailable("shutting down"));
     } catch (Throwable e) {
       FatalErrorHandler.current().check(e);
-      // No code above this point on the fetch thread handles exceptions, so pass every failure to
-      // the caller's future.
+      // This is the top level of the download thread, so report every failure through the caller's
+      // future.
       result.completeExceptionally(e);
     }
   }
@@ -260,7 +258,7 @@ public final class CheckpointFetcher implements AutoCloseable {
         // Bytes of a file that turned out to be corrupt do not count as progress.
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
-        LOG.info("fetching a checkpoint from {} failed ({} in a row)", address, failures, e);
+        LOG.info("fetching a checkpoint from {} failed (consecutive failures: {})", address, failures, e);
         if (failures >= config.attempts()) {
           throw e;
         }
@@ -344,8 +342,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Checks that the checkpoint fits on the disk, dropping its search indexes if necessary because
-   * this node can rebuild them.
+   * Checks that the snapshot fits on the local disk. If space is short, its search index files are
+   * left out, because this node can rebuild them.
    */
   private StagingDirectory fitToDisk(StagingDirectory staging) throws IOException {
     Predicate<ManifestFile> isIndex = file -> SearchIndexes.isIndexFile(file.name());
@@ -373,8 +371,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Returns the newest checkpoint that has been fully received but not installed, including one
-   * received before a restart.
+   * Returns the newest snapshot that has been fully downloaded but not installed, even if it was
+   * downloaded before a restart.
    */
   public Optional<StagedCheckpoint> staged() throws IOException {
     Optional<StagingDirectory> newest =
@@ -398,7 +396,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Deletes the staged checkpoints, complete or partial, whose last log entry matches the
+   * Deletes the downloaded snapshots, complete or partial, whose last log position matches the
    * predicate. Must be called before a fetcher is created for the directory.
    */
   public static void discard(Path groupDirectory, Predicate<TermIndex> positionFilter)
@@ -417,8 +415,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Moves reusable files from all other staging directories into this one, and deletes those
-   * directories.
+   * Moves reusable files from earlier snapshot downloads into this staging directory, and deletes
+   * the rest of those downloads.
    */
   private void absorbOlderStagings(StagingDirectory staging) throws IOException {
     for (Path directory : directories(root)) {
@@ -442,7 +440,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Returns the bytes downloaded by all fetchers that share this one's counter; never decreases.
+   * Returns the total number of snapshot bytes downloaded. The counter may be shared with other
+   * fetchers, and never decreases.
    */
   public long downloadedBytes() {
     return downloadedBytes.sum();

@@ -34,21 +34,22 @@ public final class CheckpointServer implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 5_000;
 
   /**
-   * The prefix of the ID with which a backup job requests a checkpoint. Only one backup at a time
-   * may hold a checkpoint, and it does not count toward the limit on checkpoints retained for
+   * The prefix of the reader ID that a backup job sends when it requests a snapshot. Only one
+   * backup at a time may hold a snapshot, and that snapshot does not count toward the limit for
    * members.
    */
   private static final String BACKUP_ID_PREFIX = "backup-";
 
   /**
-   * The prefix of the ID with which a witness (a voter without data) requests a checkpoint. The
-   * sender relies on this prefix to omit the data, because its member registry may be out of date.
+   * The prefix of the reader ID that a witness (a voter without data) sends when it requests a
+   * snapshot. The prefix tells the sender to omit the data. The sender cannot use its member
+   * registry for this, because the registry may be out of date.
    */
   private static final String WITNESS_ID_PREFIX = "witness-";
 
   /**
-   * The idle time after which a backup is considered abandoned. A running backup reads
-   * continuously.
+   * The time without a read after which a backup job is assumed to have died, so that its snapshot
+   * can be deleted. A running backup reads continuously.
    */
   private static final Duration BACKUP_IDLE_TIMEOUT = Duration.ofSeconds(30);
 
@@ -61,24 +62,25 @@ public final class CheckpointServer implements AutoCloseable {
   private final AtomicLong bytesSent = new AtomicLong();
 
   /**
-   * Held while a checkpoint is created for a member. Backups use a separate lock, because their
-   * checkpoints can take long to create and must not delay a member's full sync.
+   * The lock that is held while a snapshot is created for a member. Backups use a separate lock,
+   * because creating a backup's snapshot can be slow and must not delay a member that needs to
+   * catch up.
    */
   private final Object membersLock = new Object();
 
   private final Object backupsLock = new Object();
 
   /**
-   * The retained checkpoints by ID. Only {@link #open} adds entries, while holding one of the
-   * locks; any thread may remove them.
+   * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds
+   * entries, while holding a lock. Any thread may remove entries.
    */
   private final Map<String, RetainedCheckpoint> retained = new ConcurrentHashMap<>();
 
   private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
   /**
-   * Whether the server has been closed. Written while holding both the members' and the backups'
-   * lock.
+   * Whether the server has been closed. The field is written under both snapshot creation locks,
+   * so no snapshot is created after the server closes.
    */
   private volatile boolean closed;
 
@@ -129,14 +131,17 @@ public final class CheckpointServer implements AutoCloseable {
     var _ = expiry.scheduleWithFixedDelay(this::expire, period, period, TimeUnit.MILLISECONDS);
   }
 
-  /** Returns a new reader ID for a backup job, which cannot collide with a member's ID. */
+  /**
+   * Returns a new ID for a backup job to send when it requests a snapshot. The ID cannot collide
+   * with a member's ID.
+   */
   public static String idForBackup() {
     return BACKUP_ID_PREFIX + UUID.randomUUID();
   }
 
   /**
-   * Returns the reader ID with which a member requests checkpoints. A witness's ID makes the sender
-   * omit the data.
+   * Returns the ID that a member sends when it requests a snapshot. For a witness (a voter without
+   * data), the ID has a prefix that tells the sender to omit the data.
    */
   public static String readerId(String nodeId, boolean witness) {
     return witness ? WITNESS_ID_PREFIX + nodeId : nodeId;
@@ -147,10 +152,10 @@ public final class CheckpointServer implements AutoCloseable {
   }
 
   /**
-   * Returns the manifest of a checkpoint for the given node. Reuses the node's previous checkpoint
-   * if the log can still continue from it, and otherwise creates a new one. Throws {@code
-   * OVERLOADED} if the limit on retained checkpoints is reached, and {@code REFUSED} if the group
-   * is not open on this node.
+   * Returns the manifest of a checkpoint (state snapshot) for the given node. The node's previous
+   * checkpoint is reused if the log still contains all entries after it; otherwise a new one is
+   * created. Throws {@code OVERLOADED} if too many checkpoints are retained, and {@code REFUSED}
+   * if the Raft group is not open on this node.
    */
   public Manifest open(String group, String nodeId) throws IOException {
     synchronized (isForBackup(nodeId) ? backupsLock : membersLock) {
@@ -187,8 +192,8 @@ public final class CheckpointServer implements AutoCloseable {
       }
       close(checkpoint.manifest.id());
     }
-    // Delete this node's previous checkpoint, because a node downloads only one at a time. Also
-    // delete the checkpoints of groups that have been closed.
+    // Delete the requester's previous snapshot, because a node downloads only one at a time. Also
+    // delete the snapshots of Raft groups that have been closed.
     for (RetainedCheckpoint other : List.copyOf(retained.values())) {
       if (other.nodeId.equals(nodeId) || groups.apply(other.groupId).isEmpty()) {
         close(other.manifest.id());

@@ -12,9 +12,9 @@ import java.io.IOException;
  */
 public interface CheckpointSource {
   /**
-   * Requests a checkpoint for this node and returns its manifest. If the sender still has the
-   * checkpoint from an earlier request and its log can continue from there, it returns the same
-   * checkpoint, which lets the transfer resume.
+   * Requests a checkpoint (state snapshot) for this node and returns its manifest. To let an
+   * interrupted transfer resume, the sender returns the same checkpoint as before if it still has
+   * that checkpoint and all later log entries.
    */
   Manifest open(String address, String groupId) throws IOException;
 

@@ -64,8 +64,8 @@ final class FileDownload {
   }
 
   /**
-   * Adds the existing partial file to the checksum, so that the final check also detects any damage
-   * that a crash caused to it.
+   * Feeds the bytes of an interrupted download into the checksum, so that the final verification
+   * also detects any damage from a crash.
    */
   private void resume(FileChannel channel, CRC32C crc) throws IOException {
     if (channel.size() > file.sizeBytes()) {

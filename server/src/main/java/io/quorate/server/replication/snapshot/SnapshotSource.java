@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Creates checkpoints of this node's state for other nodes to download. A witness receives a
- * checkpoint without data, and can only provide such a checkpoint itself.
+ * Creates checkpoints (snapshots) of this node's state for other nodes to download. A checkpoint
+ * that is sent to or from a witness (a voter that stores only the log) contains no user data.
  */
 public final class SnapshotSource {
   private final LocalState state;

@@ -60,8 +60,8 @@ final class StagingDirectory {
   }
 
   /**
-   * Returns whether this directory stages the given checkpoint, even if some files were excluded
-   * with {@link #without}.
+   * Returns whether this directory holds a download of the given snapshot, even if some files were
+   * excluded with {@link #without}.
    */
   private boolean matches(Header offered) {
     return offered.manifest().files().containsAll(manifest.files())

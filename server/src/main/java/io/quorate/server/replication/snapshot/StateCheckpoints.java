@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adapts engine checkpoints for transfer. The transferred files include the engine's own manifest,
- * so that the received directory is again a valid engine checkpoint.
+ * Prepares the storage engine's checkpoints (on-disk snapshots) for transfer to another node. The
+ * transferred files include the engine's own manifest, so that the receiver can open the directory
+ * as an ordinary checkpoint.
  */
 public final class StateCheckpoints implements CheckpointFactory {
   private static final Logger LOG = LoggerFactory.getLogger(StateCheckpoints.class);

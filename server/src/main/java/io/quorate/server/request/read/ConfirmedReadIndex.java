@@ -9,7 +9,7 @@ package io.quorate.server.request.read;
  * @param local whether this node confirmed the index itself, as the leader
  */
 record ConfirmedReadIndex(long term, long index, long asOfNanos, boolean local) {
-  /** Returns the age of this read point in milliseconds, rounded up. */
+  /** Returns how many milliseconds ago this read index was known to be current, rounded up. */
   long ageMs(long nowNanos) {
     return ceilMs(nowNanos - asOfNanos);
   }

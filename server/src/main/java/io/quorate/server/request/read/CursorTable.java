@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
 final class CursorTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CursorTable.class);
 
-  /** How long a finished scan stays pinned, in case the client retries its last page. */
+  /**
+   * How long the snapshot of a finished scan is kept, in case the client requests the last page
+   * again.
+   */
   private static final Duration FINISHED_IDLE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Comparator<Pin> EVICTION_ORDER =
@@ -62,7 +65,10 @@ final class CursorTable implements AutoCloseable {
     var _ = timer.scheduleWithFixedDelay(this::sweep, 1, 1, TimeUnit.SECONDS);
   }
 
-  /** Pins a view, evicting another one if the table is full. Takes ownership of the view. */
+  /**
+   * Keeps the given snapshot open for the later pages of a scan, and takes ownership of it. If too
+   * many snapshots are open, another scan's snapshot is evicted.
+   */
   Pin pin(StateView view, long generation, ResponseHeader header) {
     sweep();
     Pin pin;
@@ -107,7 +113,8 @@ final class CursorTable implements AutoCloseable {
   }
 
   /**
-   * Releases the snapshot of a scan that the client has abandoned, if it is pinned on this node.
+   * Releases the snapshot of a scan that the client does not want to continue. Does nothing if
+   * this node does not hold that snapshot.
    */
   void release(PageToken token) {
     Pin pin;
@@ -124,8 +131,9 @@ final class CursorTable implements AutoCloseable {
   }
 
   /**
-   * Releases the scan snapshots that have expired or were taken before this node's local state was
-   * replaced.
+   * Releases the snapshots of scans that have been idle for too long. Also releases snapshots that
+   * became invalid because this node's database was replaced, for example by a copy from another
+   * node.
    */
   void sweep() {
     List<Pin> expiredPins = new ArrayList<>();
@@ -162,7 +170,7 @@ final class CursorTable implements AutoCloseable {
         ErrorCode.PAGE_EXPIRED, Outcome.NOT_APPLIED, reason + "; start the scan again");
   }
 
-  /** The snapshot of one scan. Concurrent page reads are serialized. */
+  /** The snapshot that is kept open for one paginated scan. Its pages are read one at a time. */
   final class Pin implements AutoCloseable {
     private final long id;
     private final long generation;

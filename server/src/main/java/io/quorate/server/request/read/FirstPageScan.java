@@ -9,8 +9,9 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestMemory;
 
 /**
- * Reads the first page of a scan, which has to wait for the requested consistency level. If the
- * scan is pinned, later pages are read from the same snapshot without waiting.
+ * Reads the first page of a scan, after waiting until this node satisfies the requested
+ * consistency level. If the client asked to keep the snapshot open, later pages are read from that
+ * snapshot without waiting.
  */
 abstract class FirstPageScan<T> implements ReadOperation<ScanSlice, T> {
   final ScanRange range;

@@ -5,14 +5,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the leader lease that serves {@code LEASE} reads. After a quorum has confirmed its term,
- * the leader assumes that no other leader exists for 0.9 times the minimum election timeout,
- * measured from when the confirmation requests were <em>sent</em>.
+ * Tracks the leader lease, which lets the leader serve {@code LEASE} reads without contacting
+ * other nodes. After a quorum has confirmed its leadership, the leader assumes that no other
+ * leader exists for 0.9 times the minimum election timeout. This period starts when the
+ * confirmation requests were <em>sent</em>.
  *
- * <p>This is deliberately weaker than a new confirmation round. A voter that has confirmed the term
- * may start or vote in an election immediately, because the request does not reset its election
- * timer, and a process may be paused. A lease read can therefore be stale by up to the lease
- * duration. Thread-safe.
+ * <p>The lease is deliberately a weaker guarantee than confirming leadership for each read. A
+ * confirmation request does not reset a voter's election timer, so the voter may take part in an
+ * election right after it responds. The leader's process may also be paused. A lease read can
+ * therefore be stale by up to the lease duration. Thread-safe.
  */
 public final class LeaderLease {
   private final long durationNanos;
@@ -23,10 +24,10 @@ public final class LeaderLease {
   private boolean wasSuspended;
 
   /**
-   * Creates a lease that is not held yet.
+   * Creates a leader lease that is not valid until a quorum confirms this node's leadership.
    *
    * @param minElectionTimeoutNanos the minimum time that a voter waits for its leader before
-   *     starting an election
+   * starting an election
    */
   LeaderLease(long minElectionTimeoutNanos, LongSupplier nanoTime) {
     this.durationNanos = minElectionTimeoutNanos / 10 * 9;
@@ -48,8 +49,8 @@ public final class LeaderLease {
   }
 
   /**
-   * Returns the read index from the quorum confirmation that established the leader lease in the
-   * given term, or empty if the lease is not currently held.
+   * Returns the read index that was recorded when the leader lease was last renewed. Returns empty
+   * if this node does not hold a valid lease in the given Raft term.
    */
   synchronized Optional<ConfirmedReadIndex> held(long term) {
     return lastConfirmed(term)

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Renews the leader lease in the background while reads depend on it. Renewal stops after one
- * second without such reads. Thread-safe.
+ * Renews the leader lease in the background for as long as reads use the lease. Renewal stops when
+ * no read has used the lease for one second. Thread-safe.
  */
 final class LeaseRenewal implements AutoCloseable {
   private static final long IDLE_TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();

@@ -8,15 +8,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The position at which a scan continues. The token is opaque to clients and is encoded as {@code
- * 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}.
+ * Identifies where the next page of a scan starts. The token is opaque to clients and is encoded
+ * as {@code 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}, where 2
+ * is the format version.
  *
- * @param pin the random ID of the pinned snapshot; 0 means that the next page is read from the
- *     current state
- * @param generation the node's state generation when the snapshot was pinned; it changes whenever
- *     the local state is replaced
- * @param node the peer ID of the node that holds the snapshot, or empty if nothing is pinned
- * @param range the hash of the scanned range
+ * @param pin the random ID of the snapshot that is kept open for the scan; 0 means that the next
+ * page is read from the latest data
+ * @param generation a counter that changes whenever the node's database is replaced, as of the
+ * time that the snapshot was taken
+ * @param node the peer ID of the node that holds the snapshot, or empty if there is no snapshot
+ * @param range the hash of the scanned key range
  * @param resume the first key of the next page
  */
 record PageToken(long pin, long generation, String node, long range, Bytes resume) {
@@ -44,7 +45,10 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
     return ByteString.copyFrom(buffer.flip());
   }
 
-  /** Decodes a token, and throws {@code INVALID_ARGUMENT} unless it was issued for this range. */
+  /**
+   * Decodes a page token. Throws {@code INVALID_ARGUMENT} unless the token was issued for a scan
+   * of the given key range.
+   */
   static PageToken decode(ByteString wire, ScanRange range) {
     PageToken token;
     try {

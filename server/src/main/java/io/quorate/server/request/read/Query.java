@@ -27,21 +27,24 @@ import io.quorate.server.api.RequestMemory;
 import java.util.List;
 import java.util.Optional;
 
-/** A read request that can be served from a single snapshot of the state. */
+/** A read request that can be served from a single snapshot of this node's data. */
 sealed interface Query {
   int MAX_KEYS = 1000;
   long MAX_BYTES = 4L << 20;
   int MAX_LEASES = 1000;
 
-  /** Runs the query against a view and its search indexes, and stores the result in the reply. */
+  /**
+   * Runs the query against a snapshot of the data and the search indexes, and stores the result in
+   * the reply.
+   */
   void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply);
 
   /** Returns whether the query may be too slow to run on the caller's thread. */
   boolean isLongRunning();
 
   /**
-   * Creates the query for any read request except a scan. Throws {@code INVALID_ARGUMENT} or {@code
-   * TOO_LARGE} if the request can never succeed.
+   * Converts a read request to a query. Scan requests are not supported. Throws {@code
+   * INVALID_ARGUMENT} or {@code TOO_LARGE} if the request is invalid or exceeds a limit.
    */
   static Query of(ReadRequest request, RequestContext call) {
     return switch (request.getKindCase()) {
@@ -125,8 +128,8 @@ sealed interface Query {
   /** Reads several keys from the same snapshot, and returns the results in request order. */
   record MultiKey(List<Bytes> keys, RequestMemory.Reservation memory) implements Query {
     /**
-     * The number of keys per lookup. It is small because values of up to 1 MiB each are read before
-     * their memory is reserved.
+     * The number of keys to read from storage at once. The number is small because each value can
+     * be up to 1 MiB, and values count toward the memory limit only after they have been read.
      */
     private static final int LOOKUP_BATCH_SIZE = 4;
 
@@ -155,7 +158,7 @@ sealed interface Query {
     }
   }
 
-  /** Lists collections, or gets, queries or searches documents. */
+  /** A query that lists collections, or that fetches, filters or searches documents. */
   record Documents(ReadRequest request, Deadline deadline) implements Query {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
@@ -193,7 +196,10 @@ sealed interface Query {
     }
   }
 
-  /** Reads one page of the change log, without values. */
+  /**
+   * A query that reads one page of the log of recent changes. The results do not include the
+   * changed values.
+   */
   record Changes(ListChanges request) implements Query {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {

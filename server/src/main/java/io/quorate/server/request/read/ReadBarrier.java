@@ -31,8 +31,9 @@ final class ReadBarrier {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(1);
 
   /**
-   * The most recent read index that this node has obtained, with the state generation at that time.
-   * The generation changes whenever the local state is replaced.
+   * The most recent read index that this node has obtained. {@code generation} is a counter that
+   * changes whenever the local database is replaced, so that an index cached before a replacement
+   * can be detected.
    */
   private record CachedReadPoint(ConfirmedReadIndex point, long generation) {}
 
@@ -43,12 +44,15 @@ final class ReadBarrier {
   private final LongSupplier nanoTime;
   private volatile @Nullable CachedReadPoint cached;
 
-  /** Whether reads are rejected because this node started empty and has not caught up yet. */
+  /**
+   * Whether reads are rejected because this node started with no data and has not caught up with
+   * the leader yet.
+   */
   private volatile boolean readsBlocked;
 
   /**
-   * The current attempt of a node that started empty to catch up with the commit index. Accessed
-   * only by the thread that calls {@link #catchUp}.
+   * The pending attempt to catch up with the leader's commit index, on a node that started with no
+   * data. Accessed only by the thread that calls {@link #catchUp}.
    */
   private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(null);
 
@@ -78,8 +82,9 @@ final class ReadBarrier {
   }
 
   /**
-   * Starts an attempt to catch up with the current commit index, after which reads are served
-   * again. Must be called periodically by a single thread. Does not block.
+   * On a node that rejects reads because it started with no data, starts an attempt to catch up
+   * with the leader's commit index. Reads are served once an attempt succeeds. Must be called
+   * periodically by a single thread. Does not block.
    */
   void catchUp() {
     if (readsBlocked && catchingUp.isDone()) {
@@ -87,15 +92,16 @@ final class ReadBarrier {
           CompletableFuture.completedFuture(Deadline.after(CATCH_UP_TIMEOUT))
               .thenCompose(this::confirmed)
               .thenAccept(reached -> readsBlocked = false)
-              .exceptionally(failure -> null); // the next attempt may succeed
+              .exceptionally(failure -> null); // retried by the next call
     }
   }
 
   /**
-   * Returns a future that completes once the local state satisfies the read's consistency level.
+   * Returns a future that completes once this node's data is recent enough for the read's
+   * consistency level.
    *
-   * @param strict whether to require a new leadership confirmation, because the first attempt
-   *     failed the {@link #staleness} check
+   * @param strict whether the leader must confirm its leadership again instead of relying on an
+   * earlier confirmation; set when a read is retried because its result was too stale
    */
   CompletableFuture<ReadCondition> await(ReadOptions options, Deadline deadline, boolean strict) {
     if (readsBlocked) {
@@ -123,9 +129,10 @@ final class ReadBarrier {
   }
 
   /**
-   * Returns an upper bound on the staleness of data read from the view, in milliseconds. 0 means
-   * that the data is not stale, and -1 that no bound is known. Returns empty if the condition no
-   * longer holds, in which case the caller should retry in strict mode.
+   * Returns an upper bound on how stale the data in the given snapshot is, in milliseconds. 0
+   * means that the data is current, and -1 means that no bound is known. Returns empty if the
+   * snapshot no longer satisfies the read's consistency condition. The caller should then retry
+   * the read with a newly confirmed read index.
    */
   OptionalLong staleness(ReadCondition condition, StateView view) {
     return switch (condition) {
@@ -165,9 +172,10 @@ final class ReadBarrier {
   }
 
   /**
-   * Obtains the read index that a bounded-staleness read must wait for. Uses the cached index if it
-   * is recent enough, and otherwise the one that the leader confirmed most recently. If {@code
-   * strict} is set, requests a newly confirmed index, which makes the read linearizable.
+   * Obtains the read index for a bounded-staleness read, and waits until this node has applied it.
+   * Uses the cached read index if it is recent enough, and otherwise asks the leader for its
+   * latest one. If {@code strict} is set, the leader must first confirm its leadership with a
+   * quorum, which makes the read linearizable.
    */
   private CompletableFuture<ReadCondition> bounded(
       int maxStalenessMs, Deadline deadline, boolean strict) {

@@ -14,13 +14,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves gets that arrived together with the same read options, using one consistency check, one
- * view and one response header. An invalid get fails without affecting the others.
+ * Serves several get requests that arrived together and have the same read options. The requests
+ * share one consistency check, one snapshot and one response header. An invalid request fails
+ * without affecting the others.
  */
 final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<ReadReply>> {
   /**
-   * The number of keys per lookup. It is small because values of up to 1 MiB each are read before
-   * their memory is reserved.
+   * The number of keys to read from storage at once. The number is small because each value can be
+   * up to 1 MiB, and values count toward the memory limit only after they have been read.
    */
   private static final int LOOKUP_BATCH_SIZE = 16;
 
@@ -98,7 +99,7 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
             .get(i)
             .completeExceptionally(
                 failure == null
-                    ? new IllegalStateException("neither replies nor failure")
+                    ? new IllegalStateException("the batch of reads completed without replies or an exception")
                     : failure);
       } else {
         validFutures.get(i).complete(replies.get(i));

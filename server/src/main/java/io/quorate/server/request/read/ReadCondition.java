@@ -3,8 +3,8 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.ConsistencyToken;
 
 /**
- * The condition under which this node may serve a read. It must hold before the view is opened, and
- * is checked again after the view has been read.
+ * The condition that this node must satisfy to serve a read at the requested consistency level.
+ * The condition must hold before the data is read, and is checked again afterward.
  */
 sealed interface ReadCondition {
   /** Returns the log index that the local state must have applied. */
@@ -45,7 +45,10 @@ sealed interface ReadCondition {
     }
   }
 
-  /** Requires a read index for which leadership was confirmed after the read arrived. */
+  /**
+   * The condition for a linearizable read. This node must have applied a read index that the
+   * leader confirmed with a quorum after the read arrived.
+   */
   record Confirmed(ConfirmedReadIndex point) implements ReadCondition {
     @Override
     public long index() {
@@ -59,8 +62,9 @@ sealed interface ReadCondition {
   }
 
   /**
-   * Requires a read index that the leader issued under its lease after the read arrived. If this
-   * node is the leader, it must still hold the lease after the view has been read.
+   * The condition for a lease read. This node must have applied a read index that the leader
+   * issued after the read arrived, while it held its leader lease. If this node is the leader, it
+   * must still hold the lease after it has read the data.
    */
   record Leased(ConfirmedReadIndex point) implements ReadCondition {
     @Override
@@ -75,8 +79,8 @@ sealed interface ReadCondition {
   }
 
   /**
-   * Requires a read index that the leader confirmed at most {@code maxStalenessMs} before the read
-   * finishes.
+   * The condition for a bounded-staleness read. This node must have applied a read index that the
+   * leader confirmed at most {@code maxStalenessMs} before the read finishes.
    */
   record Bounded(ConfirmedReadIndex point, long maxStalenessMs) implements ReadCondition {
     @Override

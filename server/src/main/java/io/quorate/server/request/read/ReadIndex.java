@@ -24,22 +24,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Why it is sufficient to query the voters' terms. Suppose that the leader of term t records its
- * commit index, then queries the voters, and a majority (of both configurations during a joint
- * consensus) responds with term t. A later leader needs votes from a majority, which includes at
- * least one of those voters, and a voter raises its term before granting a vote. Any later leader
- * was therefore elected after that response, and hence after the read arrived. So every write
- * acknowledged before the read was acknowledged either by this leader, and is at or below the
- * recorded commit index, or by an earlier leader, and precedes the first entry of term t, which a
- * ready leader has applied.
+ * Why a read is linearizable if the leader only asks the voters for their current terms:
  *
- * A primary is replaced differently: enough members first promise to a later epoch and stop
- * responding to the old primary. The primary therefore needs confirmations from so many members
- * that the remaining ones cannot promote a new primary (see Quorums).
+ * The leader of term t records its commit index and then queries the voters. Suppose that a
+ * majority responds with term t (during a joint consensus, a majority of both configurations). A
+ * later leader needs the vote of at least one of those voters, and a voter raises its term before
+ * it votes. Any later leader was therefore elected after that response, and hence after the read
+ * arrived. So a write that was acknowledged before the read falls into one of two cases. If this
+ * leader acknowledged the write, it is at or below the recorded commit index. If an earlier leader
+ * did, it precedes the first entry of term t, which this leader applies before it serves reads.
  *
- * The index is recorded before the requests are sent. It covers reads that arrived earlier; later
- * reads wait for the next round. If puts are acknowledged before they are committed, the index of
- * the last such put is used when it is higher than the commit index.
+ * In primary-replica mode there is no election. Before a new primary is promoted, enough members
+ * must promise to follow it and stop responding to the old primary. The primary therefore needs
+ * confirmations from so many members that the remaining ones are too few to promote a new primary
+ * (see Quorums).
+ *
+ * The index is recorded before the requests are sent, so it is valid only for reads that arrived
+ * earlier. Later reads wait for the next round of requests. If the leader acknowledges puts before
+ * they are committed, the read index is raised to the index of the last such put.
  */
 
 /**
@@ -71,9 +73,10 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Returns a read index after a quorum has confirmed leadership in a round of requests that starts
-   * after this call. The future fails with {@code NOT_LEADER} if this node is not the leader, and
-   * with {@code UNAVAILABLE} if the leader is not ready or no majority responds within an election
+   * Asks a quorum to confirm that this node is still the leader, and then returns a read index.
+   * Only requests that are sent after this call count as confirmation. The future fails with
+   * {@code NOT_LEADER} if this node is not the leader. It fails with {@code UNAVAILABLE} if this
+   * node was just elected and is not ready to serve, or if no majority responds within an election
    * timeout.
    */
   CompletableFuture<ConfirmedReadIndex> confirm() {
@@ -81,9 +84,9 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Returns the commit index as a read index without contacting other nodes, provided that the
-   * leader lease is still held after the index has been read. Otherwise confirms leadership with a
-   * quorum first.
+   * Returns a read index for a lease read. While this node holds the leader lease, the result is
+   * its commit index, and no other node is contacted. Otherwise this node first confirms its
+   * leadership with a quorum.
    */
   CompletableFuture<ConfirmedReadIndex> leased() {
     renewal.markUsed();
@@ -102,8 +105,9 @@ public final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Returns the most recently confirmed read index of this term if it is less than an election
-   * timeout old. Otherwise confirms leadership with a quorum to obtain a new one.
+   * Returns the last read index that a quorum confirmed in the current Raft term, if that
+   * confirmation is less than an election timeout old. Otherwise confirms leadership with a quorum
+   * again and returns the new read index.
    */
   CompletableFuture<ConfirmedReadIndex> recent() {
     renewal.markUsed();
@@ -175,12 +179,15 @@ public final class ReadIndex implements AutoCloseable {
     return RequestException.notLeader(consensus.leaderAddress(), message);
   }
 
-  /** Collects the responses of one leadership confirmation round. */
+  /**
+   * One round of requests in which the leader asks the other members to confirm its leadership.
+   * Collects their responses.
+   */
   private final class Round {
     final CompletableFuture<ConfirmedReadIndex> outcome = new CompletableFuture<>();
     private final ConfirmedReadIndex point;
-    private final Membership membership; // as of the start of this round
-    private final Optional<ReplicaSet> replicas; // as of the start of this round
+    private final Membership membership;
+    private final Optional<ReplicaSet> replicas;
     private final Set<String> confirmed = new HashSet<>(); // guarded by this
     private final Set<String> candidates; // guarded by this
 

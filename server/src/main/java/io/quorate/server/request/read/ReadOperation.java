@@ -3,9 +3,9 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.ResponseHeader;
 
 /**
- * A read in two steps: reading the data from a snapshot, and building the reply. Its consistency
- * condition ({@link ReadCondition}) is rechecked between the steps, and the read may be retried on
- * another snapshot.
+ * A read that runs in two steps: it reads the data from a snapshot, and then builds the reply.
+ * Between the steps, the caller checks that the snapshot still satisfies the requested consistency
+ * level. If that check fails, the caller may repeat the first step on a newer snapshot.
  *
  * @param <B> the type of the data that is read from the snapshot
  * @param <T> the type of the reply

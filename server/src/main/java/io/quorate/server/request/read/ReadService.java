@@ -38,12 +38,15 @@ import java.util.function.LongSupplier;
  * current the result is. Thread-safe.
  */
 public final class ReadService implements ReadApi, AutoCloseable {
-  /** The retry delay when the local state is behind the index that a read requires. */
+  /**
+   * How long a read waits before it retries if this node has not yet applied the log index that
+   * the read requires.
+   */
   private static final Duration STATE_RETRY = Duration.ofMillis(5);
 
   /**
-   * The retry delay when a search index is behind. It is longer so that retries do not slow down
-   * indexing.
+   * How long a read waits before it retries if a search index has not yet caught up with the data.
+   * The delay is fairly long so that retries do not slow down indexing.
    */
   private static final Duration INDEX_RETRY = Duration.ofMillis(100);
 
@@ -138,23 +141,25 @@ public final class ReadService implements ReadApi, AutoCloseable {
   }
 
   /**
-   * Rejects reads on a node that starts with no data, until {@link #catchUp} has brought it up to
-   * the commit index.
+   * Makes this node reject reads until {@link #catchUp} finds that it has reached the leader's
+   * commit index. Used on a node that starts with no data, which would otherwise report existing
+   * keys as missing.
    */
   public void blockReads() {
     barrier.blockReads();
   }
 
   /**
-   * Returns whether reads are rejected because this node started empty and has not caught up yet.
+   * Returns whether reads are rejected because this node started with no data and has not caught
+   * up with the leader yet.
    */
   public boolean areReadsBlocked() {
     return barrier.areReadsBlocked();
   }
 
   /**
-   * Unblocks reads once this node has caught up. Must be called periodically by a single thread.
-   * Does not block.
+   * Checks whether a node that started with no data has caught up with the leader, and if so,
+   * starts serving reads. Must be called periodically by a single thread. Does not block.
    */
   public void catchUp() {
     barrier.catchUp();
@@ -304,8 +309,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
       boolean strict) {
     long generation = state.generation();
     try (ViewHandle handle = new ViewHandle(state.view(), generation)) {
-      // If the local state was reopened after the read waited for it, its applied index may have
-      // gone back. In that case, wait for it to catch up again.
+      // The local database may have been reopened at an earlier log index since this read finished
+      // waiting. In that case, wait again until the required index has been applied.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {
         return delay(call.deadline(), STATE_RETRY)
             .thenCompose(_ -> serve(options, call, operation, strict));
@@ -316,7 +321,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
         call.memory().beginAttempt();
         result = operation.read(handle);
       } catch (RequestException refused) {
-        // Waiting while holding memory could deadlock, so the read releases it and starts over.
+        // Release the memory reserved so far and start the read over. Reads that wait for more
+        // memory while they hold some could deadlock.
         call.memory().abandonAttempt(reserved);
         if (refused.error().getCode() != ErrorCode.OVERLOADED
             || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {

@@ -46,10 +46,10 @@ final class RemoteReadIndex {
   }
 
   /**
-   * Returns a read index from a request that is sent to the leader after this call. The result's
-   * timestamp is the send time minus the age of the index as reported by the leader, so staleness
-   * is never underestimated. The future fails with {@code UNAVAILABLE} if no leader is known or the
-   * leader does not respond.
+   * Requests a read index from the leader. Concurrent callers may share a request, but only one
+   * that is sent after this call. The leader reports how old its index is, and that age is
+   * subtracted from the time the request was sent, so that staleness is never underestimated. The
+   * future fails with {@code UNAVAILABLE} if no leader is known or the leader does not respond.
    *
    * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
@@ -88,8 +88,8 @@ final class RemoteReadIndex {
   }
 
   /**
-   * Fails the requests that are in flight to a former leader, so that they are retried. That node
-   * may never respond, and the new leader's read index is more recent anyway.
+   * Fails the read index requests that are still waiting for a former leader, so that their
+   * callers retry with the new leader. The former leader may never respond.
    */
   private void abandonOldLeaders() {
     String leader = consensus.leadership().leader();

@@ -6,9 +6,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coalesces concurrent requests for an asynchronous operation into shared rounds. At most one round
- * is in flight, and all callers that arrive in the meantime share the next round. A caller never
- * joins a round that started before it arrived. Thread-safe.
+ * Lets concurrent callers share one execution of an asynchronous operation, such as a request to
+ * the leader. Each execution is called a round, and at most one round is in flight. Callers that
+ * arrive during a round share the next one, so a caller never gets the result of a round that
+ * started before its call. Thread-safe.
  */
 final class RoundCoalescer<T> {
   private final Supplier<CompletableFuture<T>> round;
@@ -25,8 +26,8 @@ final class RoundCoalescer<T> {
   }
 
   /**
-   * Returns the result of a round that starts after this call. The future is shared with other
-   * callers and must not be completed by the caller.
+   * Requests an execution of the operation that starts after this call, and returns its result.
+   * The future is shared with other callers, so the caller must not complete it.
    */
   CompletableFuture<T> join() {
     CompletableFuture<T> joined;
@@ -46,8 +47,8 @@ final class RoundCoalescer<T> {
   }
 
   /**
-   * Runs the queued rounds. Uses a loop because rounds that complete synchronously would overflow
-   * the stack if this method recursed.
+   * Executes the operation repeatedly until no caller is waiting for another execution. Uses a
+   * loop, because recursion could overflow the stack if the operation completes synchronously.
    */
   private void run() {
     for (CompletableFuture<T> next = take(); next != null; next = take()) {

@@ -63,8 +63,8 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   }
 
   /**
-   * Returns a hash of the bounds and the group ID, which ties a page token to one range of one
-   * cluster.
+   * Returns a hash of the start key, the end key and the cluster ID. Page tokens contain this
+   * hash, so that a token cannot be used for another key range or another cluster.
    */
   long hash() {
     try {
@@ -74,7 +74,7 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
       sha.update(start.array());
       return ByteBuffer.wrap(sha.digest(end.array())).getLong();
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 

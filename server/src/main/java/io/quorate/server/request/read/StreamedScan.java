@@ -17,7 +17,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
   private final ResponseHeader header;
   private final CursorTable.@Nullable Pin pin;
   private final ReadErrorMapper failures;
-  private boolean first = true; // the first page has been read but not yet returned
+  private boolean first = true; // true until the first page has been returned
   private ScanSlice last;
   private int remaining;
 
@@ -64,7 +64,7 @@ final class StreamedScan implements ReadApi.PinnedScan {
   }
 
   private ScanSlice readNextPage() {
-    CursorTable.Pin pinned = Objects.requireNonNull(pin, "the first page was the last");
+    CursorTable.Pin pinned = Objects.requireNonNull(pin, "the scan has no more pages after the first");
     return pinned.read(view -> range.read(view, last.resume(), Math.max(0, remaining)));
   }
 

@@ -3,8 +3,8 @@ package io.quorate.server.request.read;
 import io.quorate.engine.StateView;
 
 /**
- * Owns the view of a single read, and closes it afterward unless {@link #keep} was called. Not
- * thread-safe.
+ * Owns the database snapshot that one read uses. Closing the handle closes the snapshot, unless
+ * the caller has taken ownership with {@link #keep}. Not thread-safe.
  */
 final class ViewHandle implements AutoCloseable {
   private final StateView view;
@@ -21,9 +21,9 @@ final class ViewHandle implements AutoCloseable {
   }
 
   /**
-   * Returns the state generation, which changes whenever the local state is replaced. The value was
-   * read just before the view was opened, so a concurrent replacement can make a valid view look
-   * outdated, but never the reverse.
+   * Returns the value of a counter that changes whenever the local database is replaced. The
+   * counter was read just before the snapshot was opened. A concurrent replacement can therefore
+   * make a valid snapshot look outdated, but cannot make an outdated one look valid.
    */
   long generation() {
     return generation;

@@ -31,15 +31,19 @@ final class ClusterClock {
   }
 
   /**
-   * Restarts the clock from the last logged time when this node becomes leader. In a new cluster
-   * {@code lastLoggedMs} is 0, and the clock starts at the wall-clock time.
+   * Restarts the clock from the timestamp of the last log entry. Called when this node becomes the
+   * leader. In a new cluster, {@code lastLoggedMs} is 0 and the clock starts at the wall-clock
+   * time.
    */
   synchronized void startFrom(long lastLoggedMs) {
     timeMs = lastLoggedMs == 0 ? wallMs.getAsLong() : lastLoggedMs;
     lastNanos = nanoTime.getAsLong();
   }
 
-  /** Returns the cluster time in milliseconds since the Unix epoch. The value never decreases. */
+  /**
+   * Returns the timestamp for a new log entry, in milliseconds since the Unix epoch. The value
+   * never decreases.
+   */
   synchronized long now() {
     long nanos = nanoTime.getAsLong();
     double elapsed = Math.max(0, (nanos - lastNanos) / 1e6);

@@ -8,10 +8,11 @@ import io.quorate.command.KvOperation;
 import io.quorate.server.api.RequestException;
 
 /**
- * Rejects deletes whose filter was built from empty input and therefore restricts nothing.
+ * Rejects document deletes whose filter would match every document because it contains an empty
+ * list or object, which is usually a client bug.
  *
- * <p>This is checked when a request arrives, not when it is applied, because existing logs may
- * contain such deletes.
+ * <p>The check runs when a request arrives. It cannot run when the log entry is applied, because
+ * existing logs may contain such deletes.
  */
 final class DeleteFilterValidator {
   private DeleteFilterValidator() {}
@@ -30,7 +31,7 @@ final class DeleteFilterValidator {
   }
 
   private static void checkStep(KvOperation.Step step) {
-    // Without a filter, the IDs alone select the documents.
+    // A delete without a filter needs no check, because it affects only the listed document IDs.
     if (step instanceof DocumentOperation.Delete delete && delete.filter().getFieldsCount() > 0) {
       Filter filter = Filter.of(delete.filter());
       if (isAlways(true, filter) || hasEmptyAll(filter)) {

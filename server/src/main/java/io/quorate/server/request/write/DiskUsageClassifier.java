@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Identifies the writes that increase disk usage, which are rejected when the cluster's disks are
- * full.
+ * Determines whether a write increases disk usage. The leader rejects such writes when the
+ * cluster's disks are full.
  */
 final class DiskUsageClassifier {
   private DiskUsageClassifier() {}

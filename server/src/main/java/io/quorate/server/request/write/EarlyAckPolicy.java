@@ -14,14 +14,18 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Decides which commands of a log entry may be acknowledged before the entry is committed. A
- * command qualifies only if it is certain to take effect once the entry is committed.
+ * Decides which commands of a log entry the leader may acknowledge to clients before the entry is
+ * committed. A command qualifies only if it is certain to succeed once the entry is committed.
  *
- * <p>An unconditional put can be rejected only because of its session, so the policy checks the
- * session against the applied state and all entries in flight. Used only by the proposer thread.
+ * <p>An unconditional put can fail only because of its client session, for example if the session
+ * has expired. The policy therefore predicts the state of the session from the applied data and
+ * from all log entries that are not applied yet. Used only by the proposer thread.
  */
 public final class EarlyAckPolicy {
-  /** A sentinel sequence number for a session whose state cannot be predicted. */
+  /**
+   * A placeholder for the sequence number of a client session, used when the leader cannot predict
+   * the session's state after the pending log entries are applied.
+   */
   private static final long UNKNOWN = Long.MAX_VALUE;
 
   private final BooleanSupplier enabled;
@@ -34,19 +38,23 @@ public final class EarlyAckPolicy {
   private final List<InFlightEntry> inFlight = new ArrayList<>();
 
   /**
-   * The highest timestamp of any log entry in this term. This is not always the last entry's
-   * timestamp, because a new leader that is not ready yet stamps its entries with an earlier time.
+   * The highest timestamp of any log entry in the current Raft term. The last entry may have a
+   * lower timestamp, because a newly elected leader reuses an earlier timestamp until it is ready
+   * to serve.
    */
   private long timeMs;
 
-  /** Looks up how many more puts a client session can accept, according to the applied state. */
+  /**
+   * Looks up how many more puts the state machine would accept in a client session. Log entries
+   * that are not applied yet are not taken into account.
+   */
   public interface SessionLookup {
     SessionCapacity of(long sessionId, long timeMs);
   }
 
   /**
-   * An entry that was proposed but not yet applied, with the highest sequence number of each
-   * session in it.
+   * A log entry that was proposed but is not applied yet. Records the highest request sequence
+   * number of each client session that has a command in the entry.
    */
   private static final class InFlightEntry {
     final Map<Long, Long> sequences = new HashMap<>();
@@ -74,8 +82,8 @@ public final class EarlyAckPolicy {
   /**
    * Creates a policy.
    *
-   * @param enabled returns whether puts are acknowledged before they are committed; evaluated once
-   *     per term
+   * @param enabled returns whether the leader may acknowledge puts before they are committed;
+   * evaluated once per Raft term
    */
   public EarlyAckPolicy(BooleanSupplier enabled, SessionLookup sessions) {
     this.enabled = enabled;
@@ -87,12 +95,13 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * Resets the policy for a new term, and returns whether puts may be acknowledged before they are
-   * committed. Called once the leader has applied all entries of earlier terms.
+   * Resets the policy for a new Raft term, and returns whether the leader may acknowledge puts
+   * before they are committed. Called once the leader has applied all log entries of earlier
+   * terms.
    *
-   * <p>An entry that was built before this call may still have been appended in the new term
-   * without the policy seeing it. Puts that use a session are therefore not acknowledged early
-   * until a later entry has been applied.
+   * <p>An entry that was built before this call may still be appended in the new term, and may
+   * change client sessions without the policy's knowledge. Puts that use a session are therefore
+   * not acknowledged early until a later entry has been applied.
    */
   boolean beginTerm() {
     InFlightEntry unseen = new InFlightEntry(() -> false);
@@ -110,8 +119,8 @@ public final class EarlyAckPolicy {
    * @param applied a check of whether this entry is known to have been applied
    */
   BitSet eligibleCommands(Entry entry, BooleanSupplier applied) {
-    // Drop the applied entries before looking up sessions, so that the lookups reflect those
-    // entries.
+    // Forget the pending log entries that have been applied by now. This must happen before client
+    // sessions are looked up, so that the lookups include the effects of those entries.
     removeApplied();
     timeMs = Math.max(timeMs, entry.timeMs());
     InFlightEntry current = new InFlightEntry(applied);

@@ -13,10 +13,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Proposes, on the leader, the removal of expired leases, expired sessions and the documents of
- * dropped collections. Runs on its own thread.
+ * Runs on the leader and proposes log entries that remove expired leases, expired client sessions
+ * and the documents of dropped collections. Has its own thread.
  *
- * <p>The state machine decides what has expired, using the cluster time of the log entry. A
+ * <p>The state machine decides what has expired, based on the timestamp of the log entry. A
  * proposal that comes too early has no effect, so the timing here only needs to be approximate.
  */
 public final class ExpiryProposer implements AutoCloseable {
@@ -30,9 +30,9 @@ public final class ExpiryProposer implements AutoCloseable {
   private final PeriodicTask thread;
 
   /**
-   * Starts the polling thread.
+   * Starts the thread that periodically checks for expired leases and sessions.
    *
-   * @param clusterNowMs supplies the approximate cluster time of the next log entry
+   * @param clusterNowMs supplies the approximate timestamp that the next log entry will have
    */
   public ExpiryProposer(
       Consensus replicator, LocalState state, Proposer proposer, LongSupplier clusterNowMs) {
@@ -52,7 +52,7 @@ public final class ExpiryProposer implements AutoCloseable {
       proposeWhileDue(
           engine -> engine.nextSessionExpiryMs() <= clusterNowMs.getAsLong(),
           new Command.ExpireSessions(Limits.KEYS_PER_CHUNK));
-    } while (proposeIfDue(Engine::hasDropped, deleteChunk)); // expiry runs between chunks
+    } while (proposeIfDue(Engine::hasDropped, deleteChunk));
   }
 
   private void proposeWhileDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
@@ -63,8 +63,9 @@ public final class ExpiryProposer implements AutoCloseable {
   }
 
   /**
-   * Proposes the cleanup command if it is due, and returns whether it was proposed. After a
-   * proposal, sleeps for as long as the proposal took, to leave capacity for client writes.
+   * Proposes the cleanup command if {@code isDue} finds something to remove, and returns whether
+   * the command was proposed. Afterward, sleeps for as long as the proposal took, to leave
+   * capacity for client writes.
    */
   private boolean proposeIfDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
     if (!replicator.leadership().ready() || !state.query(isDue).orElse(false)) {

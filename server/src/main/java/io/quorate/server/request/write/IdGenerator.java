@@ -7,16 +7,19 @@ import io.quorate.command.SessionOperation;
 import java.security.SecureRandom;
 
 /**
- * Assigns random session and lease IDs on the leader, before the command is logged. IDs derived
- * from the log would repeat in a recreated cluster, where a client could then get another client's
- * results or lease. Thread-safe.
+ * Assigns random IDs to new client sessions and leases on the leader, before the command is
+ * appended to the log. IDs derived from log positions would be reused if the cluster were
+ * recreated, so a client could end up with another client's session or lease. Thread-safe.
  */
 final class IdGenerator {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private IdGenerator() {}
 
-  /** Returns the command with a new ID assigned, or unchanged if it does not need one. */
+  /**
+   * Returns a copy with a new random ID if the command opens a client session, or grants a lease
+   * without specifying an ID. Returns any other command unchanged.
+   */
   static ProposedCommand assignId(ProposedCommand proposed) {
     if (proposed.command() instanceof SessionOperation.Open open) {
       return withCommand(proposed, new SessionOperation.Open(open.client(), next()));

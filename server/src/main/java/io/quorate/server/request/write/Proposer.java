@@ -66,8 +66,8 @@ public final class Proposer implements AutoCloseable {
   private static final int POLL_INTERVAL_MS = 5;
 
   /**
-   * The maximum number of uncommitted entries on a leader that acknowledges puts before they are
-   * committed.
+   * The maximum number of uncommitted log entries that the leader may have when it is configured
+   * to acknowledge puts before they are committed.
    */
   private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
@@ -112,8 +112,9 @@ public final class Proposer implements AutoCloseable {
   private final LinkedBlockingQueue<Item> queue;
 
   /**
-   * Commands that change the in-sync set or the write quorum. They bypass the other queues, because
-   * the other writes may be blocked until such a change is made.
+   * The queue for commands that change the set of in-sync replicas or the write quorum. These
+   * commands are proposed first, because ordinary writes may be blocked until the change takes
+   * effect.
    */
   private final Queue<Item> priorityQueue = new ConcurrentLinkedQueue<>();
 
@@ -138,11 +139,14 @@ public final class Proposer implements AutoCloseable {
 
   // Accessed only by the proposer thread.
   private long clockTerm = -1;
-  private boolean acknowledgesEarly; // applies to clockTerm
+  private boolean acknowledgesEarly; // decided once per Raft term
   private long readyWaitTerm = -1;
   private long readyWaitStartNanos;
 
-  /** Receives a callback on the proposer thread for every submitted entry. */
+  /**
+   * A listener that is called on the proposer thread for every log entry that is submitted to
+   * Raft.
+   */
   public interface EntryListener {
     void submitted(int commands, long bytes);
   }
@@ -157,16 +161,16 @@ public final class Proposer implements AutoCloseable {
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
     /**
-     * Whether the caller accepts an acknowledgment before the commit. Must be set before the
-     * command is proposed.
+     * Whether the client allows this write to be acknowledged before it is committed. Must be set
+     * before the command is proposed.
      */
     boolean acceptsTentative;
 
     /**
-     * The maximum number of commands in the log entry that retries this command after the state
-     * machine deferred it, or 0 if it has not been deferred. Without this limit, every retry would
-     * write the whole backlog of expensive commands to the log again, although only a few of them
-     * can be applied.
+     * The maximum number of commands in the log entry that retries this command, or 0 if this is
+     * not a retry. The state machine limits the work per log entry and skips the remaining
+     * commands, which are then retried. Without this limit, each retry would append all skipped
+     * commands to the log again, although only a few of them can be applied.
      */
     private int retryBatchSize;
 
@@ -189,7 +193,7 @@ public final class Proposer implements AutoCloseable {
 
     private void complete(@Nullable CommittedEntry result, @Nullable Throwable failure) {
       if (result == null) {
-        fail(failure == null ? new IllegalStateException("neither result nor failure") : failure);
+        fail(failure == null ? new IllegalStateException("the proposal completed without a result or an exception") : failure);
       } else {
         future.complete(
             new ProposalResult(
@@ -202,8 +206,9 @@ public final class Proposer implements AutoCloseable {
     }
 
     /**
-     * Returns whether the command changes the in-sync set or the write quorum. Such a command gets
-     * its own entry, and no ordinary write is submitted until that entry completes.
+     * Returns whether the command changes the set of in-sync replicas or the write quorum. Such a
+     * command gets its own log entry, and no ordinary write is submitted until that entry
+     * completes.
      */
     private boolean isExclusive() {
       return proposed.command() instanceof Command.SetReplicas;
@@ -226,8 +231,8 @@ public final class Proposer implements AutoCloseable {
     long bytes;
 
     /**
-     * Whether the entry is on the leader's disk and some of its commands were acknowledged before
-     * the commit.
+     * Whether some commands in this log entry were acknowledged to clients before the commit, as
+     * soon as the leader had written the entry to disk.
      */
     volatile boolean acknowledged;
 
@@ -320,9 +325,10 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Queues commands in order, so that they share one log entry if they fit. If they were queued one
-   * by one, the first would get an entry of its own while the others are still being decoded. The
-   * fixed overhead of an entry is about the cost of a hundred commands.
+   * Queues several commands at once and in order, so that they share one log entry if they fit. If
+   * they were queued one by one, the first command would be submitted in an entry of its own. That
+   * would be wasteful, because the fixed overhead of an entry equals the cost of about 100
+   * commands.
    */
   void propose(List<Item> items) {
     List<Item> rejected = items.stream().filter(item -> !enqueue(item)).toList();
@@ -351,7 +357,10 @@ public final class Proposer implements AutoCloseable {
     return false;
   }
 
-  /** Returns the current cluster time. Meaningful only while this node is the leader. */
+  /**
+   * Returns the current time of the clock that timestamps log entries. The value is meaningful
+   * only while this node is the leader.
+   */
   public long clusterTimeMs() {
     return clock.now();
   }
@@ -378,7 +387,7 @@ public final class Proposer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      rejectWaiting(); // close() may have been interrupted and not waited
+      rejectWaiting(); // in case close() was interrupted
     }
   }
 
@@ -402,8 +411,9 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Blocks while a newly elected leader has not applied its first entry. Rejecting writes in this
-   * window would make all clients retry repeatedly just when the node needs all its CPUs.
+   * Blocks while this node is a newly elected leader that has not yet applied the first log entry
+   * of its term, and therefore cannot serve writes. Rejecting writes instead would make all
+   * clients retry repeatedly, which would slow down the new leader.
    */
   private void awaitLeaderReady() throws InterruptedException {
     while (consensus.isBecomingLeader() && !isOverdue(consensus.leadership().term())) {
@@ -415,8 +425,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Returns whether this newly elected leader has taken too long to become ready. The time is
-   * measured from when the first write of this term started waiting.
+   * Returns whether writes have waited too long for this newly elected leader to become ready to
+   * serve. The time is measured from when the first write in the given Raft term started waiting.
    */
   private boolean isOverdue(long term) {
     if (term != readyWaitTerm) {
@@ -492,8 +502,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Requeues the commands of the batch that the state machine deferred because their log entry had
-   * reached its work limit.
+   * Queues the commands again that the state machine skipped. The state machine limits the work
+   * that it does per log entry, and skips the remaining commands once that limit is reached.
    */
   private void requeueDeferred(Batch batch, List<AppliedCommand> results) {
     Predicate<Item> isDeferred =
@@ -505,7 +515,8 @@ public final class Proposer implements AutoCloseable {
     batch.byExecutor.values().forEach(items -> items.removeIf(isDeferred));
     for (Item item : retries) {
       item.retryBatchSize = 2 * Math.max(1, batch.items.size() - retries.size());
-      // The transition fails if the command has already timed out.
+      // Requeue the command unless it has already timed out, in which case the state transition
+      // fails.
       if (item.transition(State.SUBMITTED, State.WAITING)) {
         queuedBytes.addAndGet(item.bytes);
         deferred.add(item);
@@ -530,8 +541,9 @@ public final class Proposer implements AutoCloseable {
             : consensus.propose(
                 entry,
                 position -> {
-                  // If the entry was appended in another term, the early acknowledgment policy may
-                  // have missed earlier entries.
+                  // Acknowledge the writes before the commit only if the Raft term has not
+                  // changed. Otherwise the decision that they will succeed may have overlooked log
+                  // entries from another leader.
                   if (position.term() == term) {
                     acknowledge(batch, early, position.index(), term);
                   }
@@ -556,8 +568,9 @@ public final class Proposer implements AutoCloseable {
     }
     return new Entry(
         batch.version,
-        // Until this leader is ready, use the last logged time. Its clock was started in an
-        // earlier term and may be ahead of the timestamps that later leaders have logged.
+        // A newly elected leader reuses the timestamp of the last applied entry until it is ready
+        // to serve. Its own clock was started in an earlier Raft term, and may be ahead of the
+        // timestamps that other leaders have logged since.
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
         batch.items.stream().map(item -> item.proposed).toList(),
@@ -593,7 +606,8 @@ public final class Proposer implements AutoCloseable {
       return false;
     }
     if (queue.remove(item) || priorityQueue.remove(item) || deferred.remove(item)) {
-      // Subtract the size only for a queued command; pack() does so for a dequeued one.
+      // Update the queue's total size only if the command was still queued. For a command that was
+      // already dequeued, pack() updates the size.
       queuedBytes.addAndGet(-item.bytes);
     }
     return true;
@@ -603,7 +617,10 @@ public final class Proposer implements AutoCloseable {
     dispatch(items, item -> item.fail(cause.get()));
   }
 
-  /** Runs the action for each command, in a single task per reply executor. */
+  /**
+   * Runs the action for each command, on the executor that the command's caller supplied. Commands
+   * with the same executor are handled in a single task.
+   */
   private static void dispatch(Stream<Item> items, Consumer<Item> action) {
     items
         .collect(Collectors.groupingBy(item -> item.replyExecutor))

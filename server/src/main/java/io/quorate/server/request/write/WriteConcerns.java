@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Waits until a committed write has been replicated to as many members as its write concern
  * requires.
  *
- * <p>The wait begins after the commit, so a timeout does not undo the write; the error lists the
- * members that have it. In primary-replica mode an entry is not applied until the write quorum has
- * stored it, so a write concern cannot weaken the write quorum.
+ * <p>The wait begins after the commit, so a timeout does not undo the write. The timeout error
+ * lists the members that have stored the write. In primary-replica mode, a log entry is applied
+ * only after the configured write quorum has stored it, so a write concern can only add to that
+ * guarantee.
  */
 public final class WriteConcerns {
   static final Concern LOCAL = Concern.newBuilder().setKind(Concern.Kind.LOCAL).build();
@@ -40,12 +41,12 @@ public final class WriteConcerns {
   private volatile @Nullable Holders cachedHolders;
 
   /**
-   * The names of the members that have stored an entry. Cached because all writes in an entry are
-   * acknowledged together.
+   * The names of the members that have stored the log entry at {@code index}. The list is cached
+   * because the replies to all writes in that entry contain it.
    */
   private record Holders(Membership membership, long index, List<String> names) {}
 
-  /** Creates an instance for a group with no witnesses. */
+  /** Creates an instance for a cluster without witnesses (members that vote but store no data). */
   public WriteConcerns(Consensus consensus, ReplicationTracker tracker, Predicate<String> joining) {
     this(consensus, tracker, joining, _ -> false);
   }
@@ -69,7 +70,10 @@ public final class WriteConcerns {
     this.joining = joining;
   }
 
-  /** Returns the effective write concern of a request. */
+  /**
+   * Returns the write concern of a request, or the cluster's default write concern if the request
+   * does not specify one.
+   */
   Concern of(WriteRequest write) {
     Concern requested = write.getConcern();
     return !write.hasConcern()
@@ -118,12 +122,12 @@ public final class WriteConcerns {
   }
 
   /**
-   * Returns a future that completes with the names of the members that have the entry, once they
-   * satisfy the write concern.
+   * Returns a future that completes once enough members have stored the log entry at {@code index}
+   * to satisfy the write concern. The result is the names of those members.
    */
   public CompletableFuture<List<String>> await(Concern concern, long index, Deadline deadline) {
-    // After a leader change, a write can be applied before it has been replicated to the write
-    // quorum of sync mode. The acknowledgment must still wait for that quorum.
+    // In synchronous replication mode, a new leader can apply a write before the required number
+    // of replicas have stored it. The reply to the client must still wait for those replicas.
     CommitPolicy policy = consensus.commitPolicy();
     return policy.syncQuorum().members() == 0
         ? awaitConcern(concern, index, deadline)

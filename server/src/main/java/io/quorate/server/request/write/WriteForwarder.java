@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards writes from a follower or replica to the leader over the peer connection.
  *
- * <p>A write that definitely had no effect (no leader is known, it was not sent, or the target
- * rejected it because it is not a ready leader) is retried for up to {@link #RETRY_TIMEOUT}, within
- * its deadline. A write that was sent but got no response is never resent, and its outcome is
- * {@code UNKNOWN}. Thread-safe and non-blocking.
+ * <p>A write is retried only if it definitely had no effect: no leader was known, the request was
+ * not sent, or the receiver was not ready to act as the leader. Retries stop after {@link
+ * #RETRY_TIMEOUT} or at the write's deadline. A write that was sent but got no response is never
+ * resent, and its outcome is {@code UNKNOWN}. Thread-safe and non-blocking.
  */
 public final class WriteForwarder implements WriteApi {
   static final int MAX_WRITES = 20_000;
@@ -52,8 +52,8 @@ public final class WriteForwarder implements WriteApi {
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   /**
-   * Extra time after a write's deadline, so that the peer connection can first report whether the
-   * write was sent.
+   * How long to wait beyond a forwarded write's deadline before reporting a timeout. The delay
+   * lets the connection to the leader report first whether the write was sent at all.
    */
   private static final Duration TIMEOUT_GRACE = Duration.ofMillis(30);
 
@@ -70,8 +70,8 @@ public final class WriteForwarder implements WriteApi {
   /**
    * Creates a forwarder.
    *
-   * @param unreachablePrimary supplies the advice for callers while this replica cannot reach its
-   *     primary
+   * @param unreachablePrimary supplies the error message that tells clients what to do while this
+   * replica cannot reach its primary
    */
   public WriteForwarder(
       Consensus consensus,
@@ -159,9 +159,8 @@ public final class WriteForwarder implements WriteApi {
   }
 
   /**
-   * Returns an error message suffix that names the unreachable members that prevent a leader from
-   * being available. Returns an empty string if a majority is reachable, so that an election can
-   * succeed.
+   * Returns a suffix for the "no leader" error message that names the unreachable members. Returns
+   * an empty string if a majority is reachable, because a leader can then be elected.
    */
   private String unreachableMembersHint() {
     Optional<String> advice = unreachablePrimary.get();
@@ -205,7 +204,8 @@ public final class WriteForwarder implements WriteApi {
     List<ForwardedWrite> sent = new ArrayList<>(frame.size());
     Deadline last = frame.getFirst().deadline;
     for (ForwardedWrite write : frame) {
-      // Set the flag before sending, because a concurrent timeout uses it to determine the outcome.
+      // Mark the write as sent before sending it. A concurrent timeout reads this flag to decide
+      // whether the write may have been applied.
       write.sent = true;
       if (!write.reply.isDone()) {
         sent.add(write);
@@ -226,8 +226,8 @@ public final class WriteForwarder implements WriteApi {
   }
 
   /**
-   * Completes or retries the writes of a frame, given the leader's response or the transport
-   * failure.
+   * Completes or retries a batch of forwarded writes, depending on the leader's response or the
+   * connection failure.
    */
   private void handleResponse(
       String leader,
@@ -287,8 +287,8 @@ public final class WriteForwarder implements WriteApi {
   }
 
   /**
-   * Retries writes after a short delay, or fails those that are out of time. Must be called only
-   * for writes that definitely had no effect.
+   * Retries the writes after a short delay, and fails those that have no time left for a retry.
+   * Must be called only for writes that definitely had no effect.
    */
   private void retryLater(List<ForwardedWrite> batch) {
     List<ForwardedWrite> waiting = new ArrayList<>(batch.size());
@@ -336,9 +336,9 @@ public final class WriteForwarder implements WriteApi {
     }
 
     /**
-     * Returns whether the write needs its own frame. The leader responds to a frame only when all
-     * its writes have completed, so writes that share a frame must have similar latency and small
-     * results.
+     * Returns whether the write must be forwarded in a message of its own. The leader responds to
+     * a message only when all writes in it have completed, so a write that may be slow or have a
+     * large result is not batched with others.
      */
     boolean needsOwnFrame() {
       Operation operation = request.getOperation();

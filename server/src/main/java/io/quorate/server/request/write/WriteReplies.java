@@ -31,7 +31,7 @@ public final class WriteReplies {
     }
   }
 
-  /** Creates a reply builder for the given group and node name. */
+  /** Creates a builder of replies that carry the given Raft group ID and node name. */
   public WriteReplies(String groupId, String node) {
     this.group = GroupIdCodec.bytes(groupId);
     this.node = ByteString.copyFromUtf8(node);
@@ -59,7 +59,8 @@ public final class WriteReplies {
                       .setIndex(proposal.entryIndex()))
               .setConcern(concern)
               .setNodeBytes(node);
-      // Add the names as bytes, because strings would be re-encoded for every reply.
+      // Add the member names as UTF-8 bytes, because protobuf would encode strings again for every
+      // reply.
       holders.forEach(holder -> reply.addAcknowledgedByBytes(ByteString.copyFromUtf8(holder)));
       cached = new Shared(proposal.term(), proposal.entryIndex(), concern, holders, reply.build());
       last = cached;

@@ -39,8 +39,8 @@ public final class WriteService implements WriteApi {
   private final Supplier<Optional<WriteRejection>> rejection;
 
   /**
-   * Creates a service without an admission check, so writes are never rejected for reasons such as
-   * full disks.
+   * Creates a service that never rejects writes because of the cluster's condition, such as full
+   * disks.
    */
   public WriteService(
       Consensus consensus,
@@ -65,11 +65,11 @@ public final class WriteService implements WriteApi {
    * Creates a service.
    *
    * @param forwarder the handler for writes while this node is not the leader
-   * @param memberVersionsKnown supplies a future that completes once it is known which log entry
-   *     format each member supports; this matters because members that run an older release derive
-   *     session IDs from the log
+   * @param memberVersionsKnown supplies a future that completes once the leader knows which log
+   * entry format each member supports. Opening a client session waits for this future, because
+   * older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
-   *     per batch
+   * per batch of writes
    */
   public WriteService(
       Consensus consensus,
@@ -131,16 +131,16 @@ public final class WriteService implements WriteApi {
   }
 
   /**
-   * Returns whether the command must wait until the leader knows which log entry format all members
-   * support.
+   * Returns whether the command depends on the members' Quorate versions. Such a command is not
+   * proposed until the leader knows which log entry format every member supports.
    */
   private static boolean dependsOnVersion(Command command) {
     return command instanceof SessionOperation.Open || command.minEntryVersion() > 1;
   }
 
   /**
-   * Builds the reply once the write concern is satisfied. A rejected command changed no data, so it
-   * waits only for the default write concern.
+   * Builds the reply once the write concern is satisfied. If the state machine rejected the
+   * command, no data changed, so the default write concern is used instead of the requested one.
    */
   private CompletableFuture<WriteReply> awaitReply(
       Proposer.ProposalResult proposal, Concern requested, Deadline deadline) {
@@ -163,8 +163,8 @@ public final class WriteService implements WriteApi {
   }
 
   /**
-   * Attaches the write's result to a write concern error, because the write remains applied and the
-   * caller needs its result.
+   * Adds the write's result to the error that reports an unsatisfied write concern. The write is
+   * not rolled back in that case, so the client still needs the result.
    */
   private RuntimeException withReply(
       Throwable failure, Proposer.ProposalResult proposal, Concern concern) {

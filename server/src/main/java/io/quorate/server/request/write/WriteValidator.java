@@ -16,10 +16,10 @@ import io.quorate.server.api.WriteApi;
 import java.util.List;
 
 /**
- * Decodes write requests and rejects those that can never succeed.
+ * Decodes write requests and rejects those that are invalid or too large.
  *
- * @param valueBytes the maximum value size that this node accepts, which does not exceed the limit
- *     of the log format
+ * @param valueBytes the maximum size of a value that this node accepts, in bytes; it must not
+ * exceed the largest value that a log entry can hold
  */
 public record WriteValidator(int valueBytes) {
   /**

@@ -38,7 +38,10 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   /** The name of the file that records why this node was removed from its cluster. */
   private static final String REMOVED = "REMOVED";
 
-  /** A file that holds the reason why the node halted. An operator deletes it to clear the halt. */
+  /**
+   * The name of the file that records why the node halted (stopped serving its data). The node
+   * stays halted until an operator deletes the file.
+   */
   private static final String HALTED = "HALTED";
 
   /**
@@ -48,7 +51,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private static final long MIN_STARTUP_BYTES = 1 << 20;
 
   /**
-   * The files and directories that belong to a node identity, in the current and the legacy layout.
+   * The names of the files and directories that are moved aside when the node gets a new ID, in
+   * both the current and the legacy layout.
    */
   private static final List<String> IDENTITY_ENTRIES =
       List.of(
@@ -70,7 +74,10 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   /** The reason why the cluster removed this node, or null if it is not known to be removed. */
   private volatile @Nullable String removalReason;
 
-  /** The epoch that the directory was in when it was opened, or null if it was in no group. */
+  /**
+   * The epoch (the tenure of a primary) recorded in the directory at startup, or null if the node
+   * had not joined a cluster.
+   */
   private final @Nullable String openedInEpoch;
 
   private DataDirectory(Path root, DirectoryLock lock, NodeRecord record) {
@@ -134,9 +141,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Restores a node identity and its log that an earlier Quorate version moved aside as damaged,
-   * because that log may be the last copy. Does nothing if the replacement identity has already
-   * joined a cluster.
+   * Restores the previous node ID and its Raft log if an earlier Quorate version moved them aside
+   * as damaged. That log may be the only remaining copy of some writes. Does nothing if the node
+   * has already joined a cluster under its new ID.
    */
   private static NodeRecord restorePreviousIdentity(Path root, NodeRecord stored)
       throws IOException {
@@ -233,8 +240,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       return Optional.empty();
     }
     GroupDirectory group = groupDirectory(root, entered.groupId());
-    // Earlier Quorate versions used this marker file to have a damaged log discarded. The log is
-    // now verified and repaired instead.
+    // Earlier Quorate versions created this marker file to discard a damaged Raft log at the next
+    // startup. This version verifies and repairs the log instead, so the marker is obsolete.
     DurableFiles.delete(group.damagedMarker());
     return Files.exists(group.raftMeta()) || group.hasSegments()
         ? Optional.empty()
@@ -242,8 +249,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Moves the current identity's data to {@code old}. The caller overwrites {@code node.json} last,
-   * so that a restart after a crash finds the log missing and repeats the move.
+   * Moves the data of the current node ID into the directory {@code old}. The caller overwrites
+   * {@code node.json} only afterward, so that an interrupted move is repeated at the next startup.
    */
   private static void moveAside(Path root, Path old) throws IOException {
     DurableFiles.createDirectories(old);
@@ -259,7 +266,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
     if (enteredGroup().isEmpty()) {
       List<Path> directories = List.of(groups(), root.resolve("raft"), root.resolve("state"));
-      // This node has never joined a group, so any data here was copied in by an operator.
+      // This node has never joined a cluster, so an operator must have copied in any data found
+      // here.
       if (directories.stream().anyMatch(DataDirectory::holdsData)) {
         moveAside(root, FormerIdentityArchive.of(root, nodeId()));
       }
@@ -270,7 +278,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     DurableFiles.createDirectories(groups());
     FormerIdentityArchive.prune(root);
     // A previous process may have been killed after replacing node.json but before fsyncing the
-    // directory. Fsync now, so that a ballot promised in that file is durable.
+    // directory. Fsync now, because the file may record a Paxos-style promise that must survive a
+    // power failure.
     DurableFiles.sync(root);
     return this;
   }
@@ -305,8 +314,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     } catch (IOException e) {
       throw new StartupException("cannot read " + file + ": " + e, e);
     }
-    // Older Quorate versions did not write the members file, so compare with the peers recorded in
-    // node.json instead.
+    // Older Quorate versions did not write the members file, so compare the configured members
+    // with the peers recorded in node.json instead.
     GroupSpec entered = record.formed();
     String ownName = record.name();
     return entered != null
@@ -329,22 +338,29 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     write(root.resolve(REMOVED), reason + "\n");
   }
 
-  /** Returns whether the node entered the group's epoch before this process started. */
+  /**
+   * Returns whether the node was already in the given group's epoch (the tenure of a primary)
+   * before this process started.
+   */
   public boolean isResuming(GroupSpec group) {
     return group.epochId().equals(openedInEpoch);
   }
 
-  /** Returns the reason that {@link #markHalted} recorded, unless an operator has cleared it. */
+  /**
+   * Returns the reason recorded by {@link #markHalted}, or empty if the node has not halted or an
+   * operator has cleared the halt.
+   */
   public Optional<String> haltReason() throws IOException {
     Path file = root.resolve(HALTED);
     return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
   }
 
   /**
-   * Durably records that the node must not serve, also after a restart.
+   * Durably records that the node has halted, so that it does not serve requests even after a
+   * restart.
    *
-   * @return the reason, followed by instructions for clearing the halt; unchanged if it could not
-   *     be recorded, or if the node was removed from its cluster, which is permanent anyway
+   * @return the reason, followed by instructions for clearing the halt. The instructions are
+   * omitted if the halt could not be recorded or the node was permanently removed from its cluster
    */
   public String markHalted(String reason) {
     if (removalReason != null) {
@@ -428,8 +444,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Returns the highest promotion ballot that this node has promised, which is at least the ballot
-   * of its current epoch. Returns empty if the node has not entered a group.
+   * Returns the highest ballot that this node has promised in a Paxos-style promotion of a new
+   * primary. The result is never lower than the ballot that started the current epoch. Returns
+   * empty if the node has not joined a cluster.
    */
   public synchronized Optional<Ballot> promisedBallot() {
     GroupSpec entered = record.formed();
@@ -438,14 +455,18 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
         : Optional.of(record.promised() == null ? Ballot.of(entered) : record.promised());
   }
 
-  /** Durably promises a ballot. The node must reject all lower ballots from now on. */
+  /**
+   * Durably records a Paxos-style promise for the promotion of a new primary. From now on, the
+   * node must reject promotions with lower ballots.
+   */
   public synchronized void promise(Ballot ballot) {
     write(record.withPromised(ballot));
   }
 
   /**
-   * Durably records that this node has entered a later epoch of its cluster. The log and state
-   * still belong to the epoch returned by {@link #formerGroup} until they are migrated.
+   * Durably records that this node has entered a later epoch (the tenure of a new primary). Until
+   * they are migrated, the Raft log and the data still belong to the epoch returned by {@link
+   * #formerGroup}.
    */
   public synchronized void enterEpoch(GroupSpec next) {
     GroupSpec former =
@@ -464,8 +485,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Returns the group of the earlier epoch that the local log and state still belong to, or empty
-   * if they have been migrated to the current epoch.
+   * Returns the Raft group of the previous epoch (the tenure of the previous primary) if the local
+   * log and data have not been migrated to the current epoch yet. Otherwise, returns empty.
    */
   public synchronized Optional<GroupSpec> formerGroup() {
     return formerGroup(root, record);
@@ -481,8 +502,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Returns whether the log has yet to be migrated from an earlier epoch. The term in {@code
-   * raft-meta} shows this, because updating it is the last step of a migration.
+   * Returns whether the Raft log still has to be migrated to the given epoch (the tenure of a new
+   * primary). The migration updates the term in {@code raft-meta} last, so an older term means
+   * that it has not finished.
    */
   private static boolean logPrecedesEpoch(GroupSpec epoch, GroupDirectory directory) {
     Properties vote = new Properties();
@@ -490,11 +512,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       vote.load(file);
       return TermHistory.epochOf(Long.parseLong(vote.getProperty("term"))) < epoch.epoch();
     } catch (IOException | NumberFormatException e) {
-      return false; // reported when the log is opened
+      return false; // opening the log reports the error later
     }
   }
 
-  /** Updates this node's addresses in the recorded group to match its configuration. */
+  /**
+   * Updates this node's addresses in the member list in {@code node.json} to match the current
+   * configuration.
+   */
   public synchronized void updateOwnAddress(PeerAddress self) {
     GroupSpec entered = record.formed();
     if (entered != null && !entered.withAddress(self).equals(entered)) {
@@ -511,14 +536,15 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return groupDirectory(root, groupId);
   }
 
-  /** Returns the scratch directory of the temporary servers used for failover warm-up. */
+  /**
+   * Returns the scratch directory for the failover that is simulated after startup to warm up the
+   * JVM.
+   */
   public Path warmUpDirectory() {
     return root.resolve("warm-up");
   }
 
-  /**
-   * Returns the directory of the RocksDB native library, which is extracted again if it is missing.
-   */
+  /** Returns the directory into which the RocksDB native library is extracted from its jar. */
   public Path nativeLibrary() {
     return root.resolve("native");
   }

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Turns an empty directory into the data directory of a node whose group starts from existing
- * state, such as a restored backup. {@code node.json} is written last, so that no node can start
- * from a half-built directory. Not thread-safe.
+ * Initializes an empty directory as the data directory of a node that starts from existing data,
+ * such as a restored backup. {@code node.json} is written last, so that a node cannot start from a
+ * partially built directory. Not thread-safe.
  */
 public final class DataDirectoryBuilder implements AutoCloseable {
-  /** The entries that an empty directory may contain: the file system's own, and the lock file. */
+  /** The file names that are ignored when checking whether a directory is empty. */
   private static final Set<String> IGNORED_ENTRIES = Set.of("lost+found", "LOCK");
 
   private final Path root;
@@ -82,7 +82,10 @@ public final class DataDirectoryBuilder implements AutoCloseable {
     return record.nodeId();
   }
 
-  /** Returns the directory of a group. The caller must put the group's state into it. */
+  /**
+   * Returns the directory of a Raft group, into which the caller must copy the group's initial
+   * data.
+   */
   public GroupDirectory groupDirectory(String groupId) {
     return new GroupDirectory(root.resolve("groups").resolve(groupId));
   }

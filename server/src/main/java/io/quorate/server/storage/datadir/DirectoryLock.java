@@ -65,8 +65,8 @@ final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Releases the lock by closing the channel. The lock file is not deleted, because two processes
-   * could then lock two different files.
+   * Releases the lock by closing the channel. The lock file is kept, because deleting and
+   * recreating it could let two processes each lock a different file.
    */
   @Override
   public void close() throws IOException {

@@ -25,7 +25,7 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Returns the file that records the log index of the last checkpoint installed from another
+   * Returns the file that records the log index of the last snapshot installed from another
    * member.
    */
   public Path installedCheckpoint() {
@@ -33,8 +33,8 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Records that a checkpoint was installed. An empty log is valid from now on only if the state is
-   * at exactly this index.
+   * Records that a snapshot with the given log index was installed. Afterward, an empty Raft log
+   * is considered valid only if the applied index equals this index.
    */
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
@@ -42,12 +42,12 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Returns whether this node is a witness, which stores the group's log but no data. The role at
-   * the first start is permanent, because a state without data must never be mistaken for a
-   * complete one.
+   * Returns whether this node is a witness, which stores the Raft log but no user data. The role
+   * is fixed at first startup, so that a witness's empty database is never mistaken for a complete
+   * copy.
    *
-   * @param configuredAsWitness whether the configuration asks for a witness; used only while the
-   *     directory has no state or log
+   * @param configuredAsWitness whether the node is configured as a witness; used only if the
+   * directory has no data or log yet
    */
   public boolean isWitness(boolean configuredAsWitness) throws IOException {
     Path marker = root.resolve("witness");
@@ -70,14 +70,17 @@ public record GroupDirectory(Path root) {
     }
   }
 
-  /** Returns the directory of the fully downloaded backup state for an in-place restore. */
+  /**
+   * Returns the directory that holds a downloaded backup until it is restored into the running
+   * cluster.
+   */
   public Path restored() {
     return root.resolve("restored").resolve("whole");
   }
 
   /**
-   * Returns the last log position applied to the downloaded backup state, or empty if that state is
-   * missing or corrupt.
+   * Returns the term and index of the last log entry in the backup downloaded for a restore, or
+   * empty if the download is missing or corrupt.
    */
   public Optional<TermIndex> restoredPosition() {
     try {
@@ -89,7 +92,7 @@ public record GroupDirectory(Path root) {
     }
   }
 
-  /** Deletes the downloaded backup state, including a partial download. */
+  /** Deletes the backup that was downloaded for a restore, even if the download is incomplete. */
   public void discardRestored() throws IOException {
     DurableFiles.deleteTree(root.resolve("restored"));
   }

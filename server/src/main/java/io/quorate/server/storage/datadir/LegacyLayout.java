@@ -26,8 +26,9 @@ final class LegacyLayout {
   }
 
   /**
-   * Moves the files into the group's directory. The caller must first upgrade {@code node.json} to
-   * format 2; otherwise an older version would consider the log lost and retire the node identity.
+   * Moves the files from the legacy layout into the Raft group's directory. The caller must first
+   * upgrade {@code node.json} to format 2. Otherwise, an older Quorate version would conclude that
+   * the log is lost and give the node a new ID.
    */
   static void migrate(Path root, GroupDirectory group) throws IOException {
     Path raft = root.resolve("raft");

@@ -14,14 +14,14 @@ public interface NodeIdentity {
   String nodeId();
 
   /**
-   * Returns whether this identity replaces an earlier one whose log was lost. Such a node may join
-   * a cluster but must never bootstrap one.
+   * Returns whether this node got a new ID because it lost its Raft log. Such a node may join a
+   * cluster but must never bootstrap one.
    */
   boolean isRejoining();
 
   /**
-   * Returns the group as it was when this node entered it, or empty if the node has not entered
-   * one. Later membership changes are in the Raft log.
+   * Returns the Raft group's membership at the time this node joined, or empty if the node has not
+   * joined a group. Later membership changes are in the Raft log.
    */
   Optional<GroupSpec> enteredGroup();
 
@@ -35,8 +35,8 @@ public interface NodeIdentity {
   void recordInitialMembers(List<String> members);
 
   /**
-   * Returns the reason why this node was permanently removed from its group, or empty if no removal
-   * is known.
+   * Returns the reason why this node was permanently removed from its cluster, or empty if the
+   * node is not known to have been removed.
    */
   Optional<String> removalReason();
 
@@ -44,11 +44,11 @@ public interface NodeIdentity {
   void markRemoved(String reason);
 
   /**
-   * Durably records that this node belongs to the group. A node identity can only ever belong to
-   * one group.
+   * Durably records that this node has joined the given Raft group. A node ID can belong to only
+   * one group in its lifetime.
    *
    * @throws java.io.UncheckedIOException if the write fails; the node must then stop, because the
-   *     state on disk is unknown
+   * state on disk is unknown
    */
   void enter(GroupSpec group);
 }

@@ -37,7 +37,10 @@ record NodeRecord(
     @Nullable GroupSpec formed,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec former,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Ballot promised) {
-  /** The current format version. Version 2 introduced one directory per group. */
+  /**
+   * The current format version of {@code node.json}. Version 2 introduced a separate directory for
+   * each Raft group.
+   */
   static final int FORMAT = 2;
 
   static final String REJOIN_ADVICE =
@@ -51,7 +54,7 @@ record NodeRecord(
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .build();
 
-  /** Creates an identity with a random ID that does not belong to a group yet. */
+  /** Creates the record of a new node, which has a random ID and has not joined a cluster yet. */
   static NodeRecord create(String cluster, String name, @Nullable String previous) {
     return new NodeRecord(
         FORMAT,

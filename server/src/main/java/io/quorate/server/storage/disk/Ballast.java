@@ -37,8 +37,8 @@ final class Ballast {
   }
 
   /**
-   * Creates the file unless it exists. If there is not enough space, throws and leaves no partial
-   * file.
+   * Creates the ballast file unless it exists. If there is not enough space, throws an exception
+   * and leaves no partial file.
    */
   void create() throws IOException {
     if (isPresent()) {
@@ -56,7 +56,8 @@ final class Ballast {
         for (long remaining = sizeBytes; remaining > 0; remaining -= block.length) {
           int length = (int) Math.min(remaining, block.length);
           DurableFiles.writeFully(channel, ByteBuffer.wrap(block, 0, length));
-          // Fsync each block, because one large fsync at the end would delay those of the Raft log.
+          // Fsync after each block, because one large fsync at the end would delay the Raft log's
+          // fsyncs.
           channel.force(true);
         }
       }

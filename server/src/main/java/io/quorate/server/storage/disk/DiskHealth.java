@@ -3,7 +3,10 @@ package io.quorate.server.storage.disk;
 /** Describes whether the data disk accepts writes. */
 public enum DiskHealth {
   HEALTHY,
-  /** A probe write and its fsync have exceeded the stall timeout and may never complete. */
+  /**
+   * A periodic test write and its fsync have taken longer than the stall timeout, and may never
+   * complete.
+   */
   STALLED,
   /** Writes to the disk fail with an I/O error. */
   FAILING

@@ -6,7 +6,8 @@ public enum DiskSpace {
   /** Free space is low enough to warn the operator. */
   LOW,
   /**
-   * The remaining space is reserved for deletes and for the writes that keep the cluster running.
+   * The disk is nearly full. The remaining space is reserved for deletes and for internal writes
+   * that keep the cluster running.
    */
   FULL
 }

@@ -21,8 +21,8 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
 
   /**
-   * The free space required before an operation is retried on a full disk. With less, reopening the
-   * log and the state machine would immediately fill the disk again.
+   * The minimum free space for retrying an operation that failed on a full disk. With less space,
+   * reopening the Raft log and the database would immediately fill the disk again.
    */
   private static final long MIN_RESERVE_BYTES = 4 << 20;
 
@@ -33,8 +33,9 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   private static final Duration BALLAST_DELAY = Duration.ofSeconds(5);
 
   /**
-   * Receives changes of the disk space state. It is called with the guard's lock held, on the
-   * polling thread or the caller of {@link DiskSpaceMonitor#release}, and must not block.
+   * Receives changes of the disk space state. The listener runs with the monitor's lock held, on
+   * the polling thread or on the thread that calls {@link DiskSpaceMonitor#release}, and must not
+   * block.
    */
   @FunctionalInterface
   public interface Listener {
@@ -52,8 +53,8 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   private volatile long usableBytes;
 
   /**
-   * Whether {@link #release} has reported a full disk, which overrides the free space reported by
-   * the file system.
+   * Whether a caller of {@link #release} has reported that the disk is full. This overrides the
+   * free space reported by the file system.
    */
   @GuardedBy("this")
   private boolean released;
@@ -103,9 +104,9 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns whether an operation that failed with "no space left" may be retried: either the disk
-   * is no longer {@code FULL}, or enough of the space freed by deleting the ballast file (reserved
-   * space) remains.
+   * Returns whether there is enough free space to retry an operation that failed with "no space
+   * left on device". This is true if the disk is no longer {@code FULL}, or if deleting the
+   * ballast file (reserved space) has left enough room.
    */
   public boolean hasReserve() {
     return space != DiskSpace.FULL

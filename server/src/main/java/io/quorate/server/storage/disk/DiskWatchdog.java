@@ -63,7 +63,7 @@ public final class DiskWatchdog implements AutoCloseable {
   private volatile DiskHealth health = DiskHealth.HEALTHY;
   private volatile boolean closed;
 
-  // Accessed only by the watcher thread.
+  // The following fields are accessed only by the thread that times the probe writes.
   private long watchedStartNanos;
   private long hangingNanos;
 
@@ -84,7 +84,8 @@ public final class DiskWatchdog implements AutoCloseable {
   }
 
   /**
-   * Starts a watchdog that probes often enough to detect a stall within 1.5 times the threshold.
+   * Starts a watchdog that reports a disk stall when a test write takes longer than {@code
+   * threshold}. It writes often enough to detect a stall within 1.5 times the threshold.
    */
   public static DiskWatchdog of(Path dataDir, Duration threshold, Listener listener) {
     return new DiskWatchdog(dataDir, threshold.dividedBy(4), threshold, listener);
@@ -208,7 +209,7 @@ public final class DiskWatchdog implements AutoCloseable {
     return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 
-  /** Stops both threads without waiting for a hung probe write. */
+  /** Stops monitoring the disk. Does not wait for a hung test write to finish. */
   @Override
   public void close() {
     closed = true;

@@ -21,13 +21,15 @@ public final class FileDescriptorBudget {
   private static final Logger LOG = LoggerFactory.getLogger(FileDescriptorBudget.class);
 
   /**
-   * How long a count of open descriptors is reused, because counting gets slower as more are open.
+   * How long the count of open file descriptors is cached. Counting is slow when many descriptors
+   * are open.
    */
   private static final long COUNT_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
 
   /**
-   * How long a new connection is protected from eviction. Without this, a burst of connections
-   * would evict each other before any could send data.
+   * How long a new connection is protected from being closed to free its file descriptor.
+   * Otherwise, the connections in a burst would evict each other before any of them could send
+   * data.
    */
   private static final long GRACE_PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -41,16 +43,16 @@ public final class FileDescriptorBudget {
           : new FileDescriptorBudget(() -> Long.MAX_VALUE, () -> 0, System::nanoTime);
 
   /**
-   * The kind of peer that opened a connection. Clients are rejected earlier, which leaves
-   * descriptors for other nodes.
+   * The kind of peer that opened a connection. When file descriptors run low, clients are rejected
+   * first, so that other nodes can still connect.
    */
   public enum Caller {
     CLIENT(4),
     NODE(8);
 
     /**
-     * Determines how many file descriptors must stay free for such a connection to be accepted: the
-     * process's limit divided by this value.
+     * A connection of this kind is accepted only if at least {@code limit / reserveDivisor} file
+     * descriptors are free, where {@code limit} is the process's descriptor limit.
      */
     private final int reserveDivisor;
 
@@ -74,8 +76,8 @@ public final class FileDescriptorBudget {
   private long warnedAt;
 
   /**
-   * Maps the close action of each connection that has not sent data yet to its accept time, oldest
-   * first.
+   * The connections that have not sent data yet, oldest first. Each key is the action that closes
+   * the connection, and each value is the time at which it was accepted.
    */
   @GuardedBy("this")
   private final SequencedMap<Runnable, Long> idleConnections = new LinkedHashMap<>();
@@ -123,8 +125,9 @@ public final class FileDescriptorBudget {
   }
 
   /**
-   * Returns the close action of the connection to drop (the new one or an idle one), or empty if
-   * there is room.
+   * Decides whether a connection must be closed to keep enough file descriptors free. Returns the
+   * action that closes either the new connection or an idle one, or empty if enough descriptors
+   * are free.
    */
   private synchronized Optional<Runnable> admit(Caller caller, Runnable close) {
     long now = nanoTime.getAsLong();

@@ -86,14 +86,15 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private DirectoryReader reader;
 
   /**
-   * The version of the state machine's data that the index reflects, except for the keys in {@link
-   * #unrefreshedKeys}.
+   * The version of the node's data that the index reflects. The keys in {@link #unrefreshedKeys}
+   * have been reindexed since that version.
    */
   IndexPosition position;
 
   /**
-   * The generation of the data that this index follows, or -1 before the first call to {@link
-   * #attach}. The generation increases whenever a checkpoint replaces the node's data.
+   * The value of {@code StateAccess.generation()} for the indexed data, or -1 before the first
+   * call to {@link #attach}. That counter increases whenever a snapshot from another node replaces
+   * this node's data.
    */
   private long generation = -1;
 
@@ -103,16 +104,21 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   private long lastReadChange;
 
-  /** Whether the change log was trimmed past changes that this index has not read. */
+  /**
+   * Whether some document changes were trimmed from the change log before this index could read
+   * them.
+   */
   private boolean hasGap;
 
   private final ArrayDeque<DocumentUpdate> pending = new ArrayDeque<>();
 
-  /** The keys that were added (true) or removed (false) since the last refresh. */
+  /**
+   * The keys that were added (true) or removed (false) since the Lucene reader was last refreshed.
+   */
   final Map<Bytes, Boolean> unrefreshedKeys = new HashMap<>();
 
   /**
-   * Whether a sweep of all keys is in progress. It has covered the keys up to {@link
+   * Whether a full reindexing pass over all keys is in progress. The pass has reached {@link
    * #lastSweptKey}, which is null at the start.
    */
   private boolean isSweeping;
@@ -149,7 +155,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       opened = DirectoryReader.open(writer);
       this.reader = opened;
       for (LeafReaderContext leaf : reader.leaves()) {
-        leaf.reader().checkIntegrity(); // Lucene only checks during merges
+        leaf.reader().checkIntegrity(); // Lucene verifies checksums only on merge
       }
     } catch (IOException | RuntimeException e) {
       IOUtils.closeWhileHandlingException(opened); // unmaps its files
@@ -164,14 +170,14 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   abstract List<Bytes> keys(DocumentUpdate document);
 
   /**
-   * Returns up to {@code limit} keys from the state that follow {@code after}, or the first keys if
-   * it is null.
+   * Returns up to {@code limit} of the keys to index, starting after {@code after}. If {@code
+   * after} is null, starts with the first key.
    */
   abstract List<Bytes> keys(StateView view, @Nullable Bytes after, int limit);
 
   /**
-   * Updates the index entry of a key to match the state, and records any change in {@link
-   * #unrefreshedKeys}.
+   * Updates the index entry of a key to match the data in the given view, and records any change
+   * in {@link #unrefreshedKeys}.
    */
   abstract void reindex(StateView view, Bytes key) throws IOException;
 
@@ -189,10 +195,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Returns an index snapshot that is compatible with the caller's view of the data, or null if
-   * there is none. The view is identified by its generation (which changes when a checkpoint
-   * replaces the data) and its change count. The caller must release the snapshot's reader.
-   * Thread-safe.
+   * Returns an index snapshot that can serve searches on the caller's view of the data, or null if
+   * there is none. The caller must release the snapshot's reader. Thread-safe.
+   *
+   * @param stateGeneration a counter that increases whenever a full sync replaces the node's data
+   * @param changes the number of changes applied in the caller's view
    */
   final @Nullable IndexSnapshot<C> acquireSnapshot(long stateGeneration, long changes) {
     for (IndexSnapshot<C> each : Arrays.asList(currentSnapshot, previousSnapshot)) {
@@ -245,7 +252,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Makes the index follow the node's data after that data has been opened or replaced. Returns
+   * Connects the index to the node's data after the database has been opened or replaced. Returns
    * false if the data is still older than the index, in which case the caller must retry later.
    */
   boolean attach(StateView view, long stateGeneration) throws IOException {
@@ -261,7 +268,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     lastReadChange = position.changes();
     generation = stateGeneration;
     for (Bytes key : List.copyOf(unrefreshedKeys.keySet())) {
-      reindex(view, key); // the new state may lack these updates
+      reindex(view, key);
     }
     if (!isKnown || position.isUnknown()) {
       startSweep(view);
@@ -270,7 +277,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Returns the counter of the next change to read from the change log, or 0 if reading is paused.
+   * Returns the sequence number of the next change log record that this index needs, or 0 if the
+   * index has paused reading the change log.
    */
   long nextChangeToRead() {
     return pending.size() < MAX_PENDING && !hasGap ? lastReadChange + 1 : 0;
@@ -293,7 +301,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     lastReadChange = changes.getLast().counter();
   }
 
-  /** Starts a sweep that reindexes all keys, because the changed keys are unknown. */
+  /**
+   * Starts reindexing all keys. This is needed when the change log cannot tell which keys have
+   * changed.
+   */
   private void startSweep(StateView view) throws IOException {
     LOG.info("scanning all documents for the index in {}", directory);
     unpublish();
@@ -336,8 +347,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       refresh(position.at(view, lastReadChange)); // picks up completed merges
     }
     progress = estimateProgress();
-    // Run search quality improvements only after merging has finished, because work on a segment
-    // is lost when the segment is merged.
+    // Search for unreachable vectors and do similar optional work only after Lucene has finished
+    // merging, because a merge discards the work done on its segments.
     boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
     isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
     IndexSnapshot<C> last = currentSnapshot;
@@ -375,13 +386,14 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return isComplete;
   }
 
-  /** Returns whether the index has no work until the state changes again. */
+  /** Returns whether the index has no work to do until the next write is applied. */
   boolean isIdle() throws IOException {
     return !isSweeping && isComplete && pending.isEmpty() && !writer.hasUncommittedChanges();
   }
 
   /**
-   * Reindexes the next batch of keys from the state, along with the indexed keys in the same range.
+   * Runs one batch of a full reindexing pass. Reindexes the next keys in the database, and also
+   * the indexed keys in the same range, which may have been deleted.
    */
   private void continueSweep(StateView view) throws IOException {
     List<Bytes> next = keys(view, lastSweptKey, BATCH_SIZE);
@@ -406,7 +418,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       isSweeping = false;
       refresh(
           position.at(view, pending.isEmpty() ? lastReadChange : pending.getFirst().change() - 1));
-      // Commit even if nothing changed; otherwise every restart would rescan all keys.
+      // Commit even if no document changed, to record that the full scan has finished. Otherwise,
+      // every restart would rescan all keys.
       commit();
     } else {
       lastSweptKey = next.getLast();
@@ -418,8 +431,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Indexes the next batch of pending documents. They remain pending until the reader has been
-   * refreshed.
+   * Indexes the next batch of changed documents. They stay in the pending queue until a refresh of
+   * the Lucene reader makes them searchable.
    */
   private void indexPending(StateView view) throws IOException {
     long startNanos = System.nanoTime();
@@ -462,7 +475,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   /** The location of a Lucene document: its segment and its ID within that segment. */
   private record Location(LeafReader segment, int document) {}
 
-  /** Returns the location of a key as of the last refresh, or null if it is not indexed. */
+  /**
+   * Returns the location of a key in the current Lucene reader, or null if the key is not indexed.
+   */
   private @Nullable Location find(Bytes key) throws IOException {
     for (LeafReaderContext leaf : reader.leaves()) {
       Bits liveDocs = leaf.reader().getLiveDocs();
@@ -479,8 +494,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Returns a key's binary doc value in the given field as of the last refresh, or null if it has
-   * none.
+   * Returns a key's binary doc value for the given field from the current Lucene reader, or null
+   * if the key has no such value.
    */
   final @Nullable BytesRef docValue(Bytes key, String field) throws IOException {
     Location location = find(key);
@@ -494,7 +509,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     DirectoryReader newer = DirectoryReader.openIfChanged(reader, writer);
     if (newer != null) {
       IndexSnapshot<C> older = previousSnapshot;
-      previousSnapshot = currentSnapshot; // keeps its reader open
+      previousSnapshot = currentSnapshot;
       currentSnapshot = null;
       if (older != null) {
         older.reader().decRef();
@@ -509,7 +524,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     refreshedNanos = System.nanoTime();
   }
 
-  /** Withdraws the published snapshots, so that new searches do not use this index. */
+  /** Releases the index snapshots that searches use, so that new searches bypass this index. */
   private void unpublish() throws IOException {
     currentSnapshot = null;
     IndexSnapshot<C> older = previousSnapshot;
@@ -558,12 +573,15 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     }
   }
 
-  /** Commits uncommitted changes for the next startup and closes the index. */
+  /**
+   * Commits pending changes to Lucene, so that they need not be reindexed at the next startup, and
+   * closes the index.
+   */
   @Override
   public void close() throws IOException {
     try {
       if (!unrefreshedKeys.isEmpty()) {
-        position = position.unknown(); // a step was interrupted
+        position = position.unknown(); // indexing was interrupted partway
       }
       if (writer.hasUncommittedChanges()) {
         commit();

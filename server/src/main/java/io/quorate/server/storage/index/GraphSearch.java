@@ -24,8 +24,8 @@ import org.apache.lucene.util.FixedBitSet;
  */
 final class GraphSearch {
   /**
-   * A vector that the HNSW graph cannot reach is used as an extra entry point if it ranks among the
-   * top hits. This is the minimum number of hits considered, even if the query asks for fewer.
+   * The minimum number of top hits within which an unreachable vector must rank to be used as an
+   * extra entry point into the HNSW graph. It applies even if the query asks for fewer hits.
    */
   private static final int MIN_HITS = 10;
 
@@ -67,7 +67,7 @@ final class GraphSearch {
       all.addAll(Arrays.asList(walk(collector(seededWith(missed)), accepted)));
     }
     Bits acceptedBits = accepted.bits();
-    for (EntryPoint each : missed) { // a graph search may drop ties
+    for (EntryPoint each : missed) {
       if (acceptedBits == null || acceptedBits.get(each.document)) {
         all.add(new ScoreDoc(each.document, score(each)));
       }
@@ -76,8 +76,8 @@ final class GraphSearch {
   }
 
   /**
-   * Returns whether {@link #nearest} would find the document with the same number of candidates.
-   * Stops early, and is therefore faster.
+   * Returns whether the graph search in {@link #nearest} would find the given document. This is
+   * faster than a full search because it stops at that document.
    */
   boolean reaches(int document) throws IOException {
     var first = new UntilFound(document, collector(FROM_ENTRY));
@@ -99,8 +99,8 @@ final class GraphSearch {
   }
 
   /**
-   * Returns the unreachable vectors that rank among the top {@code hits} but are not in {@code
-   * found}.
+   * Returns the vectors that the graph search missed because no path leads to them, and that are
+   * close enough to rank among the top {@code hits}.
    */
   private List<EntryPoint> missed(ScoreDoc[] found, int hits) {
     float minScore = found.length < hits ? Float.NEGATIVE_INFINITY : found[hits - 1].score;

@@ -83,7 +83,7 @@ final class Highlighter {
       if (token.start() < start || token.end() > end) {
         continue;
       }
-      if (token.start() >= shown) { // otherwise it overlaps the current match and extends it
+      if (token.start() >= shown) {
         addFragment(excerpt, text.substring(matchStart, shown), true);
         addFragment(excerpt, text.substring(shown, token.start()), false);
         matchStart = token.start();
@@ -111,7 +111,10 @@ final class Highlighter {
     return latest;
   }
 
-  /** Returns the last whitespace in a range; without any, the last character boundary. */
+  /**
+   * Returns the position of the last whitespace in a range, or the last character boundary if the
+   * range has no whitespace.
+   */
   private static int lastBoundary(String text, int earliest, int latest) {
     for (int i = latest; i >= earliest; i--) {
       if (Character.isWhitespace(text.charAt(i))) {

@@ -17,11 +17,14 @@ import org.apache.lucene.analysis.miscellaneous.LengthFilter;
 import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
 import org.apache.lucene.analysis.util.ElisionFilter;
 
-/** The Lucene ICU and CJK components of text analyzer 2; see {@link TextAnalyzer}. */
+/**
+ * Builds the Lucene ICU and CJK tokenizer and filters for version 2 of the {@link TextAnalyzer}.
+ */
 final class IcuAnalysis {
   /**
-   * The characters whose diacritics are removed. In other scripts, such as kana, Thai and
-   * Devanagari, the marks distinguish words. The exceptions are the kana length and voicing marks.
+   * The set of characters whose diacritics are removed. Scripts such as kana, Thai and Devanagari
+   * are excluded, because their marks distinguish words. The kana length and voicing marks are
+   * excluded too.
    */
   private static final String FOLDED =
       "[[:Latin:][:Greek:][:Cyrillic:][:Arabic:][:Hebrew:][:Common:][:Inherited:]"
@@ -58,9 +61,9 @@ final class IcuAnalysis {
   }
 
   /**
-   * Removes possessives and elided articles, and protects CJK tokens from being split like
-   * identifiers. Bigrams of both a token and its parts would have decreasing offsets, which Lucene
-   * refuses to index.
+   * Removes possessives and elided articles, and exempts CJK tokens from the later splitting of
+   * identifiers. Splitting a CJK token would produce bigrams with decreasing offsets, which Lucene
+   * rejects.
    */
   static TokenStream beforeSplitting(TokenStream tokens) {
     var words =

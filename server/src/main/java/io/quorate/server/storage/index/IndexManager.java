@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds and maintains, in the background, the indexes of one kind of content: one index for each
- * collection that is large enough. An index that cannot be read or written is deleted and rebuilt,
- * first immediately and then with exponential backoff.
+ * Builds and maintains either the vector indexes or the full-text indexes in the background, with
+ * one index for each collection that is large enough. An index that cannot be read or written is
+ * deleted and rebuilt. Repeated failures are retried with exponential backoff.
  *
  * @param <T> the type of the indexed content
  */
@@ -81,12 +81,15 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private final Consumer<CorruptStateException> onCorruption;
 
   /**
-   * Polls the state and opens views of it. It runs at normal priority, because other threads may
-   * wait for the locks that it takes.
+   * The task that checks the database for changes and opens read views for indexing. It runs at
+   * normal CPU priority, because it takes locks that other threads may wait for.
    */
   private final PeriodicTask poller;
 
-  /** Runs the indexing work, at low CPU priority if the kind of index asks for that. */
+  /**
+   * The executor for indexing work. Its thread runs at low CPU priority if {@code
+   * Kind.isLowPriority} is set.
+   */
   private final ExecutorService worker;
 
   /**
@@ -98,7 +101,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private volatile boolean closing;
   private volatile long boostUntilNanos = System.nanoTime();
 
-  // Accessed by only one thread at a time.
+  // The following fields are never accessed concurrently, so they need no lock.
   private StateVersion indexedVersion = new StateVersion(TermIndex.NONE, -1);
   private boolean isPriorityLowered;
   private long lastReconcileNanos = System.nanoTime() - RECONCILE_INTERVAL_NANOS;
@@ -191,9 +194,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         (collection, index) -> {
           try {
             links.add(index.link(target, SnapshotIndexFiles.name(kind.name, collection, "")));
-          } catch (IOException e) { // for example, it is being closed
+          } catch (IOException e) { // the index may be closing
             LOG.warn(
-                "cannot send the {} index of collection {}: {}",
+                "cannot include the {} index of collection {} in the snapshot: {}",
                 kind.name,
                 collection,
                 e.toString());
@@ -211,13 +214,13 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
     if (kind.isLowPriority
         && !isPriorityLowered
-        && !indexes.isEmpty()) { // most nodes have no index
+        && !indexes.isEmpty()) {
       worker.execute(ThreadPriority::lower);
       isPriorityLowered = true;
     }
     try (StateView view = state.view()) {
       if (state.generation() != current.generation) {
-        return; // a checkpoint has just replaced the data
+        return; // a full sync has just replaced the data
       }
       ExecutorService chosen = System.nanoTime() - boostUntilNanos < 0 ? boostedWorker : worker;
       boolean isDone =
@@ -226,7 +229,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         indexedVersion = current;
       }
     } catch (RequestException unavailable) {
-      // The state is being opened or replaced.
+      // The database is being opened or replaced. Try again at the next poll.
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof StateReplacedException)) {
         throw e;
@@ -235,8 +238,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Advances all indexes toward the given view. Returns true if no work remains until the state
-   * changes.
+   * Performs one round of indexing for all indexes, using the given view of the data. Returns true
+   * if no work remains until the next write.
    */
   private boolean catchUp(StateView view, long generation, boolean shouldReconcile)
       throws IOException {
@@ -261,7 +264,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         return true;
       }
       index.setHasRoom(hasRoom);
-      if (maySweep || !index.isSweeping()) { // one sweep at a time, to save memory
+      if (maySweep || !index.isSweeping()) { // one full scan at a time saves memory
         maySweep &= !index.isSweeping();
         isBusy |= runStep(each.getKey(), () -> index.step(view));
       }
@@ -274,8 +277,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Reads the change log once for all indexes, since most of its records are unrelated key-value
-   * changes.
+   * Reads new change log records and passes them to all indexes. A single shared read is cheaper,
+   * because most records are key-value changes that no index needs.
    */
   private void readChanges(StateView view, Collection<I> all) {
     while (true) {
@@ -302,8 +305,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Runs a step and returns its result. If the index fails, closes it, schedules a rebuild and
-   * returns false.
+   * Runs an operation on a collection's index and returns its result. If the operation fails,
+   * closes the index, schedules a rebuild and returns false.
    */
   private boolean runStep(long collection, Step step) {
     try {
@@ -365,13 +368,14 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Adopts the indexes that arrived with a full sync. They are closer to the new state than the
-   * local indexes, provided that their position is known.
+   * Replaces the local indexes with those received from another node in a full sync, which match
+   * the new data more closely. A received index is used only if it records which version of the
+   * data it reflects.
    */
   private void adoptReceived(Map<Long, T> wanted, long generation) throws IOException {
     Map<Long, Path> all = received.all();
     if (all.isEmpty() || state.generation() != generation) {
-      return; // any received indexes are for newer data
+      return;
     }
     for (var each : all.entrySet()) {
       T content = wanted.get(each.getKey());
@@ -419,8 +423,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Closes a collection's index. The next reconciliation deletes its files if the index is no
-   * longer needed.
+   * Closes a collection's index. If the index is no longer needed, the next call to {@link
+   * #reconcile} deletes its files.
    */
   private void close(long collection) {
     I index = indexes.remove(collection);

@@ -79,8 +79,8 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Returns the position to record once the index contains all changes up to {@code upTo}, with
-   * content read from the given view of the data.
+   * Returns the position of an index that includes all changes up to sequence number {@code upTo},
+   * and whose content was read from the given view.
    */
   IndexPosition at(StateView view, long upTo) {
     return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied(), scale);
@@ -91,7 +91,8 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Returns a position that marks the contents of the index as unknown but keeps the vector scale.
+   * Returns a position that matches no version of the data, for an index whose contents are
+   * unknown. The vector scaling factor is kept.
    */
   IndexPosition unknown() {
     return NONE.scaled(scale);
@@ -102,14 +103,17 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Returns whether the view is at least as recent as this position. A state that is replaying its
-   * log may not be yet.
+   * Returns whether the view is at least as recent as this position. The view can be older while
+   * the node is replaying its Raft log.
    */
   boolean isReachedBy(StateView view) {
     return view.applied().index() >= applied.index() && view.operations() >= asOf;
   }
 
-  /** Returns false if the view's history has diverged and no longer contains this position. */
+  /**
+   * Returns whether this position is part of the view's log history. This is false if the indexed
+   * writes have been rolled back.
+   */
   boolean isInHistoryOf(StateView view) {
     return view.onHistory(epoch, applied.term(), applied.index());
   }

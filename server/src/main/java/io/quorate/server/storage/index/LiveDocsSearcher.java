@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveDocsSearcher extends IndexSearcher {
   /**
-   * The term statistics of one segment, and the sorted IDs of the documents to hide in it. The
-   * searcher needs one instance per segment, in the reader's order.
+   * The term statistics of one Lucene segment, and the sorted IDs of the outdated documents to
+   * exclude from it. The searcher needs one instance per segment, in the reader's order.
    */
   static final class Segment {
     private final LiveTermStatistics statistics;

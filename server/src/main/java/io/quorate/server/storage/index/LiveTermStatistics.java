@@ -27,8 +27,8 @@ final class LiveTermStatistics {
   private static final int MAX_CACHED_TERMS = 10_000;
 
   /**
-   * The number of documents that have a field, and the total number of terms in it, at the
-   * precision of Lucene's norms.
+   * The number of documents that have a field, and the field's total number of terms. The total is
+   * approximate, because it is derived from Lucene's norms.
    */
   record Lengths(long documents, long words) {
     static final Lengths NONE = new Lengths(0, 0);
@@ -46,8 +46,8 @@ final class LiveTermStatistics {
   private final int[] deletedDocs;
 
   /**
-   * The lengths of each field, including deleted documents. Shared by all readers of the same
-   * segment.
+   * The document and term counts of each field, including deleted documents. The map is shared by
+   * all readers of the same Lucene segment.
    */
   private final Map<String, Lengths> all;
 

@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains this node's vector and full-text indexes, which are derived from the state of a group.
+ * Maintains this node's vector and full-text indexes, which are built from its copy of the
+ * replicated documents.
  */
 public final class SearchIndexes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SearchIndexes.class);
@@ -34,8 +35,8 @@ public final class SearchIndexes implements AutoCloseable {
   private static final int MAX_UNREAD_CHANGES = 10_000;
 
   /**
-   * The minimum collection size for a full-text index. Analyzing text is slow, so even one document
-   * is indexed.
+   * The minimum number of documents for which a full-text index is built. It is 1 because
+   * searching without an index would have to analyze the text every time, which is slow.
    */
   private static final int MIN_TEXT_DOCUMENTS = 1;
 
@@ -73,10 +74,10 @@ public final class SearchIndexes implements AutoCloseable {
   }
 
   /**
-   * Returns the indexes to use for searching the node's data. The generation identifies that data,
-   * and increases whenever a checkpoint replaces it.
+   * Returns the indexes for searching the node's data.
    *
-   * @param generation the value of {@link StateAccess#generation}
+   * @param generation the value of {@link StateAccess#generation}, which increases whenever a full
+   * sync replaces the data
    */
   public SearchIndex of(long generation) {
     return new SearchIndex() {
@@ -129,11 +130,11 @@ public final class SearchIndexes implements AutoCloseable {
   }
 
   /**
-   * Stages the index files created by {@link #link} for the next state that is opened. Indexes that
-   * cannot be staged are rebuilt.
+   * Sets aside the index files received from another node, to be used once the received data is
+   * opened. If this fails, the indexes are rebuilt instead.
    *
    * @param from the directory of the received files, which may also contain other files
-   * @param groupDirectory the group's directory
+   * @param groupDirectory the Raft group's directory
    */
   public static void receive(Path from, Path groupDirectory) {
     try {

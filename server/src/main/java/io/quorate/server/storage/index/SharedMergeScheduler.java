@@ -17,9 +17,9 @@ final class SharedMergeScheduler extends ConcurrentMergeScheduler {
   private static final ReentrantLock MERGE_LOCK = new ReentrantLock(true);
 
   SharedMergeScheduler() {
-    // Allow as many threads as merges. With fewer threads, Lucene would pause the largest merge
-    // until the others finish, while they wait for the process-wide merge lock that it holds. A
-    // lower limit on merges would stall the indexing thread.
+    // Allow one thread per merge to avoid a deadlock. With fewer threads, Lucene would pause the
+    // largest merge, which may hold the process-wide merge lock that the other merges are waiting
+    // for. Allowing fewer merges instead would stall the indexing thread.
     setMaxMergesAndThreads(MAX_MERGES, MAX_MERGES);
   }
 
@@ -37,8 +37,8 @@ final class SharedMergeScheduler extends ConcurrentMergeScheduler {
   }
 
   /**
-   * Blocks until the merge lock is acquired. Returns false without the lock if the merge was
-   * aborted, in which case it finishes immediately.
+   * Blocks until the process-wide merge lock is acquired. If the merge is aborted first, returns
+   * false without the lock; an aborted merge does no work and does not need it.
    */
   private static boolean acquireMergeLock(MergePolicy.OneMerge merge) {
     try {

@@ -22,10 +22,10 @@ final class SnapshotIndexFiles {
   private final Path directory;
 
   /**
-   * Creates a handle to the received indexes of one kind.
+   * Creates an instance for the vector or full-text indexes received from another node.
    *
-   * @param groupDirectory the group's directory
-   * @param kind the name of the kind of content
+   * @param groupDirectory the Raft group's directory
+   * @param kind the kind of index, such as "vectors"
    */
   SnapshotIndexFiles(Path groupDirectory, String kind) {
     this.directory = all(groupDirectory).resolve(kind);
@@ -82,7 +82,8 @@ final class SnapshotIndexFiles {
   }
 
   /**
-   * Returns the directories of the indexes that have not been adopted yet, by collection number.
+   * Returns the directories of the indexes that were received from another node but are not in use
+   * yet, by collection number.
    */
   Map<Long, Path> all() throws IOException {
     var all = new TreeMap<Long, Path>();

@@ -63,8 +63,8 @@ final class TextAnalyzer extends Analyzer {
     }
 
     /**
-     * Returns the query analyzer that splits identifiers. Queries analyze parts and whole words
-     * separately to avoid token graphs.
+     * Returns the query analyzer that splits identifiers such as {@code getUserById} into their
+     * parts. Whole identifiers are analyzed separately, which avoids Lucene token graphs.
      */
     TextAnalyzer parts() {
       return analyzers.get(1);
@@ -164,8 +164,8 @@ final class TextAnalyzer extends Analyzer {
   }
 
   /**
-   * Returns the tokens worth searching for. A single kana or Hangul syllable that is part of a
-   * bigram is omitted: unlike an ideograph it has no meaning, and most documents contain it.
+   * Returns the tokens of a query. Single kana and Hangul syllables are omitted if a bigram covers
+   * them, because they have no meaning on their own and occur in most documents.
    */
   List<Token> queryTokens(String text) {
     List<Token> all = tokens(text);

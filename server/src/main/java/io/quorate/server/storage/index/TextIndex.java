@@ -56,9 +56,11 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   }
 
   /**
-   * Returns a searcher for the caller's view of the data, or null if no index snapshot is
-   * compatible with that view. The view is identified by its generation (which changes when a
-   * checkpoint replaces the data) and its change count. The caller must close the searcher.
+   * Returns a full-text searcher for the caller's view of the data, or null if the index cannot
+   * serve that view. The caller must close the searcher.
+   *
+   * @param generation a counter that increases whenever a full sync replaces the node's data
+   * @param changes the number of changes applied in the caller's view
    */
   SearchIndex.@Nullable TextSnapshot searcher(long generation, long changes) {
     IndexSnapshot<List<LiveTermStatistics>> snapshot = acquireSnapshot(generation, changes);
@@ -90,7 +92,7 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   }
 
   private static BytesRef hash(SortedMap<String, List<String>> texts) {
-    var all = new StringBuilder(); // length prefixes keep it unambiguous
+    var all = new StringBuilder();
     texts.forEach(
         (name, values) -> {
           all.append(name.length()).append(' ').append(name).append(' ').append(values.size());

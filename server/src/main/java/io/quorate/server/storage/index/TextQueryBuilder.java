@@ -42,8 +42,8 @@ final class TextQueryBuilder {
   private static final int MAX_TERMS = 1_024;
 
   /**
-   * The Lucene clause limit. It allows one clause per character of the longest query, in every
-   * field, both whole and split.
+   * The maximum number of clauses in a Lucene query. It is large enough for the worst case: two
+   * clauses (whole and split) per field for each character of the longest allowed query.
    */
   private static final int MAX_CLAUSES = 1 << 18;
 

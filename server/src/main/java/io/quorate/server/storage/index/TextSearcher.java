@@ -25,8 +25,9 @@ import org.apache.lucene.store.ByteBuffersDirectory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs full-text searches with up-to-date results on an index that may lag. Documents that changed
- * since the index snapshot are hidden in it and are indexed in memory for each search.
+ * Runs full-text searches that return up-to-date results even if the index lags behind. For each
+ * search, recently changed documents are excluded from the on-disk index and indexed in memory
+ * instead.
  */
 final class TextSearcher implements SearchIndex.TextSnapshot {
   /**

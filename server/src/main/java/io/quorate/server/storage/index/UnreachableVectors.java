@@ -43,7 +43,10 @@ final class UnreachableVectors {
     }
   }
 
-  /** The progress and results of checking one segment, whose graph is immutable. */
+  /**
+   * The progress and results of the search for unreachable vectors in one Lucene segment. The
+   * results stay valid, because a segment's HNSW graph never changes.
+   */
   private static final class Segment {
     private final List<EntryPoint> entryPoints = new ArrayList<>();
     private int next;
@@ -57,9 +60,9 @@ final class UnreachableVectors {
   }
 
   /**
-   * Returns the number of candidates used to check reachability in a segment. Searches use at least
-   * as many, so that they reach the same vectors. Too few candidates for the segment's size would
-   * classify thousands of vectors as unreachable.
+   * Returns the HNSW candidate list size for checking whether a segment's vectors are reachable.
+   * Real searches use at least this size, so they reach the same vectors. The size depends on the
+   * segment, because too small a list would report thousands of vectors as unreachable.
    */
   static int candidates(LeafReaderContext leaf, int dimension) {
     return Math.clamp(

@@ -28,9 +28,9 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   static final String VECTOR = "vector";
 
   /**
-   * The name of the Lucene field that stores the ID of the only document that had the vector at
-   * indexing time. A search need not look for other documents, but must verify that this one still
-   * has the vector.
+   * The name of the Lucene field that stores the ID of the document that a vector belongs to, if
+   * only one document had that vector when it was indexed. A search must still verify that the
+   * document's vector has not changed since.
    */
   static final String HOLDER = "holder";
 
@@ -48,8 +48,8 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
       Runtime.getRuntime().maxMemory() / 8 / GRAPH_BYTES_PER_VECTOR;
 
   /**
-   * The fraction of vectors that may be outside the largest segment before a full merge, which
-   * rewrites all vectors.
+   * The fraction of vectors that may be outside the largest Lucene segment. Above this fraction,
+   * all segments are merged, which rewrites every vector.
    */
   private static final double MAX_UNMERGED_FRACTION = 0.2;
 
@@ -76,9 +76,11 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   }
 
   /**
-   * Returns a searcher for the caller's view of the data, or null if no index snapshot is
-   * compatible with that view. The view is identified by its generation (which changes when a
-   * checkpoint replaces the data) and its change count. The caller must close the searcher.
+   * Returns a vector searcher for the caller's view of the data, or null if the index cannot serve
+   * that view. The caller must close the searcher.
+   *
+   * @param generation a counter that increases whenever a full sync replaces the node's data
+   * @param changes the number of changes applied in the caller's view
    */
   SearchIndex.@Nullable VectorSnapshot searcher(long generation, long changes) {
     IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> snapshot =

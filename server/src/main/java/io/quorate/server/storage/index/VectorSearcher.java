@@ -29,8 +29,8 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   private static final float SCORE_TOLERANCE = 1e-5f;
 
   /**
-   * The safety margin for per-segment candidate counts, in standard deviations. Lucene uses the
-   * same value.
+   * The safety margin, in standard deviations, that is added to the number of nearest neighbors
+   * expected in each segment. Lucene uses the same value.
    */
   private static final int DEVIATIONS = 16;
 
@@ -92,9 +92,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   }
 
   /**
-   * Returns the number of candidates for a segment: its proportional share of the total plus a
-   * margin, so that a search costs little more than on a single segment. The minimum applies
-   * because even a small segment may contain all of the nearest vectors.
+   * Returns the number of nearest-neighbor candidates to collect from one segment: a share of the
+   * total in proportion to the segment's size, plus a margin. The result is at least {@code
+   * minCandidates}, because even a small segment may contain all of the nearest vectors.
    */
   private int candidates(LeafReaderContext segment, int minCandidates, int totalCandidates) {
     double share = segment.reader().numDocs() / (double) Math.max(1, index.reader().numDocs());
@@ -142,7 +142,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
     float[] scaled = new float[vector.length];
     for (int i = 0; i < scaled.length; i++) {
-      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f); // larger values are never near
+      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f); // avoids float overflow
     }
     return scaled;
   }
@@ -154,7 +154,10 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     private final LeafReaderContext leaf;
     private final Predicate<Hash128> filter;
 
-    /** The cached filter results, which the second search pass reuses. */
+    /**
+     * The cached filter results by Lucene document ID. One search may traverse the graph twice and
+     * visit a document again.
+     */
     private final Map<Integer, Boolean> cache = new HashMap<>();
 
     LazyFilter(LeafReaderContext leaf, Predicate<Hash128> filter) {

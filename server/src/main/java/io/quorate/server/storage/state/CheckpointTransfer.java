@@ -7,7 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The checkpoint download and installation operations that the state machine needs for a full sync.
+ * Downloads and installs snapshots (RocksDB checkpoints) for a node that cannot catch up from the
+ * leader's log.
  */
 public interface CheckpointTransfer {
   /**
@@ -20,11 +21,11 @@ public interface CheckpointTransfer {
   CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex);
 
   /**
-   * Installs the fully staged checkpoint, if any, as the current state. Must be called while no
-   * engine is open. Idempotent.
+   * Replaces the node's data with the completely downloaded snapshot, if there is one. The storage
+   * engine must be closed. This method is idempotent.
    */
   void installStaged() throws IOException;
 
-  /** Deletes the staged checkpoint at the given log index, which will not be installed. */
+  /** Deletes the downloaded snapshot with the given log index without installing it. */
   void discardStaged(long index);
 }

@@ -45,7 +45,10 @@ public final class LocalState implements StateAccess {
 
   private volatile Consumer<String> haltRecorder = reason -> {};
 
-  /** The time until which the apply thread must not pause. Guarded by {@code lock}. */
+  /**
+   * The time until which {@link #pauseApply} is disabled, so that committed entries are applied
+   * without a batching delay. Guarded by {@code lock}.
+   */
   private long noPauseUntilNanos = System.nanoTime();
 
   private final PriorityQueue<Waiter> waiters =
@@ -93,7 +96,10 @@ public final class LocalState implements StateAccess {
     }
   }
 
-  /** Sets the callback that makes a {@link #halt} durable. It receives the reason and may block. */
+  /**
+   * Sets the callback that persists the reason for a {@link #halt}, so that the node stays halted
+   * after a restart. The callback may block.
+   */
   public void recordHaltsWith(Consumer<String> recorder) {
     haltRecorder = recorder;
   }
@@ -118,8 +124,8 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Stops serving the state like {@link #halt}, but because the data is obsolete on this node
-   * rather than corrupt.
+   * Stops serving this node's data because it is obsolete. In contrast, {@link #halt} is used when
+   * the data is corrupt.
    */
   public void retire(String reason) {
     synchronized (lock) {
@@ -140,8 +146,8 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Records that flushing the state failed because the disk is full. Applies and reads will soon
-   * fail too, until the engine is reopened.
+   * Records that a flush failed because the disk is full. Reads and the application of log entries
+   * will soon fail too, until the storage engine is reopened.
    */
   public void markDiskFull(String reason) {
     diskFullReason = reason;
@@ -239,7 +245,10 @@ public final class LocalState implements StateAccess {
     }
   }
 
-  /** Fails all waiters because the node is stopping and will apply no more entries. */
+  /**
+   * Fails all futures that are waiting for a log index, because the node is stopping and will
+   * apply no more entries.
+   */
   public void stop() {
     failWaiters(RequestException.unavailable("the node is stopping"));
   }

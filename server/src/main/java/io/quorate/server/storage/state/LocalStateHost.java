@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  */
 public record LocalStateHost(
     LocalState state, Supplier<Engine> source, CheckpointTransfer checkpoints, boolean witness) {
-  /** Creates the host of a regular node, which stores user data. */
+  /** Creates an instance for a regular node, which unlike a witness stores user data. */
   public LocalStateHost(LocalState state, Supplier<Engine> source, CheckpointTransfer checkpoints) {
     this(state, source, checkpoints, false);
   }

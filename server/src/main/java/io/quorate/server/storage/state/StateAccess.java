@@ -24,9 +24,9 @@ public interface StateAccess {
   CompletableFuture<Void> awaitApplied(long index);
 
   /**
-   * Waits like {@link #awaitApplied(long)} for an entry of the given term that may be truncated.
-   * The future also completes once an entry of a later term is applied, because all surviving
-   * entries of the given term have been applied by then.
+   * Like {@link #awaitApplied(long)}, but for an uncommitted entry that a new leader may truncate.
+   * The future also completes when an entry of a later term is applied, because no more entries of
+   * the given term can follow.
    */
   default CompletableFuture<Void> awaitApplied(long index, long term) {
     return awaitApplied(index);
@@ -41,8 +41,8 @@ public interface StateAccess {
   }
 
   /**
-   * Returns a counter that increases whenever a checkpoint replaces the state. Scan cursors of
-   * earlier generations are invalid.
+   * Returns a counter that increases whenever a snapshot from another node replaces this node's
+   * data. Scan cursors opened before an increase are invalid.
    */
   long generation();
 }

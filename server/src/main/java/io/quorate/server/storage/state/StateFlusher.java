@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Advances the durable index by flushing the engine's memtables on a background thread, once the
- * unflushed data exceeds a size or age limit. RocksDB runs without a WAL: after a crash, the Raft
- * log is replayed from the durable index.
+ * Flushes RocksDB's memtables on a background thread once the unflushed data exceeds a size or age
+ * limit. RocksDB runs without a WAL, so after a crash the Raft log is replayed from the last
+ * flushed entry.
  */
 public final class StateFlusher implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -24,8 +24,9 @@ public final class StateFlusher implements AutoCloseable {
   /**
    * Starts the flusher thread.
    *
-   * @param spareBytes the free bytes of a full disk, or -1 if it is not full; on a full disk,
-   *     deleted data is compacted away promptly, as far as this space allows
+   * @param spareBytes the supplier of the remaining free bytes if the disk is full, or -1
+   * otherwise. On a full disk, the flusher uses this space for compactions that remove deleted
+   * data
    */
   public StateFlusher(
       LocalState state, long flushBytes, Duration interval, LongSupplier spareBytes) {

@@ -46,14 +46,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final UnaryReplies replies;
 
   /**
-   * Handlers for the requests that this node serves locally, whether or not its replication group
-   * is running.
+   * Handlers for the administrative requests that this node serves itself, even while its Raft
+   * group is not running.
    *
    * @param configurator the handler that saves replication settings given as JSON; throws
-   *     ConfigException if they are invalid
-   * @param promotions the handler for promotions and mode changes; may block
-   * @param rollbacks the handler for requests about rolled-back writes; may block
-   * @param resyncs the handler for resync requests; may block briefly
+   * ConfigException if they are invalid
+   * @param promotions the handler for requests to promote a replica or change the replication
+   * mode; may block
+   * @param rollbacks the handler for requests about writes that were rolled back after a failover;
+   * may block
+   * @param resyncs the handler for requests to resynchronize this node's data; may block briefly
    */
   public record NodeHandlers(
       Function<String, ReplicationConfigurator.Reply> configurator,
@@ -64,7 +66,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /**
    * Creates the service.
    *
-   * @param clusterApi supplies the API of the open group; throws RequestException if there is none
+   * @param clusterApi supplies the cluster administration API; throws RequestException while this
+   * node's Raft group is not running
    */
   public ClusterService(Supplier<ClusterApi> clusterApi, NodeHandlers node, StatusMapper errors) {
     this.clusterApi = clusterApi;

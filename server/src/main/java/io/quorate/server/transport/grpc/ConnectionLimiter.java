@@ -10,9 +10,10 @@ import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 
 /**
- * A plaintext protocol negotiator that limits the number of connections to the file descriptor
- * budget of {@link FileDescriptorBudget}. This is a negotiator because gRPC has no public API that
- * exposes a connection before the client has sent data.
+ * Limits the number of gRPC connections, so that clients cannot exhaust the process's file
+ * descriptors (see {@link FileDescriptorBudget}). The limit is implemented as a plaintext protocol
+ * negotiator, because gRPC has no public API that exposes a connection before the client has sent
+ * data.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
   private final ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
@@ -38,8 +39,9 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   }
 
   /**
-   * Tracks a new connection until its first bytes arrive, then removes itself from the pipeline.
-   * Legitimate clients send data immediately after connecting.
+   * A Netty handler that tracks a new connection until the client sends its first bytes, and then
+   * removes itself from the pipeline. Legitimate clients send the HTTP/2 connection preface
+   * immediately after connecting.
    */
   private final class NewConnectionHandler extends ChannelInboundHandlerAdapter {
     private final ChannelHandler next;
@@ -52,8 +54,8 @@ final class ConnectionLimiter implements ProtocolNegotiator {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       context.pipeline().addAfter(context.name(), null, next);
-      // Close from this context to bypass gRPC's handlers, which would start a graceful shutdown
-      // and wait for the client.
+      // Close the connection through this handler's Netty context, which bypasses gRPC's handlers.
+      // They would start a graceful shutdown and wait for the client.
       close =
           () -> {
             var _ = context.close();

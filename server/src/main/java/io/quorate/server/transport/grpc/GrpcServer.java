@@ -112,8 +112,8 @@ public final class GrpcServer {
   }
 
   /**
-   * Sets this node's group identity. From then on, responses carry the identity in a header, and
-   * calls that are addressed to another group are rejected.
+   * Sets the identity of this node's cluster. From then on, every response carries the identity in
+   * a header, and calls that are addressed to another cluster are rejected.
    */
   public void setGroupIdentity(GroupIdentity identity) {
     groupHeader.setIdentity(identity);
@@ -133,8 +133,8 @@ public final class GrpcServer {
   }
 
   /**
-   * Rejects new client calls with UNAVAILABLE and the reason, and reports NOT_SERVING. Calls from
-   * other nodes and the administrative calls needed for recovery are still served.
+   * Rejects new client calls with UNAVAILABLE, and makes health checks report NOT_SERVING. Calls
+   * from other nodes and the administrative calls needed for recovery are still served.
    */
   public void suspend() {
     registry.suspend();

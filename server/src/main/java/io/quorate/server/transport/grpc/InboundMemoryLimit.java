@@ -21,7 +21,7 @@ final class InboundMemoryLimit extends ServerStreamTracer {
       new RequestMemory(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
 
-  /** Installs the limit on the calls of the key-value service. */
+  /** A tracer factory that applies the memory limit to every call of the key-value service. */
   static final Factory FACTORY =
       new Factory() {
         @Override
@@ -36,7 +36,10 @@ final class InboundMemoryLimit extends ServerStreamTracer {
   private Consumer<RequestException> abort = reason -> {};
   private boolean closed;
 
-  /** Registers the callback that aborts the current call if the call exceeds the limit. */
+  /**
+   * Registers the callback that aborts the current gRPC call if its partially received messages
+   * exceed the memory limit.
+   */
   static void onExceeded(Consumer<RequestException> abort) {
     InboundMemoryLimit current = KEY.get();
     if (current != null) {

@@ -115,7 +115,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     streams.add(stream);
     stream.open();
     InboundMemoryLimit.onExceeded(stream::abort);
-    if (closed) { // close() may have missed this stream
+    if (closed) { // the service was closed concurrently
       stream.drain();
     }
     return stream;

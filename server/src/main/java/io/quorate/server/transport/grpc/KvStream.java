@@ -60,7 +60,8 @@ final class KvStream implements StreamObserver<ByteString> {
   static final int MAX_IN_FLIGHT = 10_000;
 
   /**
-   * The total size of queued and expected replies at which the stream stops dispatching requests.
+   * The backpressure threshold, in bytes. The stream stops processing requests once its unsent
+   * replies, plus the estimated replies to in-flight requests, reach this size.
    */
   static final long SLOW_READER_BYTES = 8 << 20;
 
@@ -71,8 +72,9 @@ final class KvStream implements StreamObserver<ByteString> {
   static final long MAX_UNREAD_BYTES = 32 << 20;
 
   /**
-   * The estimated size of the reply to a write that returns stored values. This much is budgeted in
-   * advance, because once the write has taken effect, its reply must be sent however large it is.
+   * The estimated size of the reply to a write that returns stored values. The estimate counts
+   * toward the stream's backpressure limit before the write runs, because a reply cannot be
+   * dropped once the write has taken effect.
    */
   static final int RETURNED_VALUES_ESTIMATE_BYTES = 32 << 10;
 
@@ -109,8 +111,8 @@ final class KvStream implements StreamObserver<ByteString> {
   private final SerialTask task;
 
   /**
-   * The memory reserved for the request frame being dispatched and for the last reply frame that
-   * the transport has not sent yet.
+   * The memory that is reserved for two buffers: the request message that is being processed, and
+   * the last reply message, until gRPC has sent it.
    */
   private final RequestMemory.Reservation buffers = RequestMemory.ofThisProcess().open();
 
@@ -121,7 +123,10 @@ final class KvStream implements StreamObserver<ByteString> {
   private final AtomicInteger returningInFlight = new AtomicInteger();
   private final AtomicInteger expectedReadBytes = new AtomicInteger(INITIAL_READ_ESTIMATE_BYTES);
 
-  /** The received frame that {@code step()} has not picked up yet, or null if there is none. */
+  /**
+   * The message from the client that is waiting to be processed by {@code step()}, or null if
+   * there is none.
+   */
   private volatile @Nullable ByteString receivedFrame;
 
   private volatile boolean topologyChanged = true;
@@ -168,8 +173,8 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   /**
-   * Installs the stream's callbacks. gRPC requires this to happen while the call is starting.
-   * Processing begins with the first onReady event.
+   * Registers this stream's gRPC callbacks, which gRPC allows only while the call is starting.
+   * Requests are processed from the first onReady event onward.
    */
   void open() {
     frames.disableAutoRequest();
@@ -185,7 +190,8 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   /**
-   * Rejects new requests and closes the stream once all in-flight requests have been replied to.
+   * Rejects new requests, and closes the stream after the replies to all in-flight requests have
+   * been sent.
    */
   void drain() {
     draining = true;
@@ -194,7 +200,8 @@ final class KvStream implements StreamObserver<ByteString> {
 
   @Override
   public void onNext(ByteString frame) {
-    // This never overwrites an unprocessed frame, because only one is requested at a time.
+    // This assignment never overwrites an unprocessed message, because the stream requests only
+    // one message at a time from gRPC.
     receivedFrame = frame;
     task.signalInline();
   }
@@ -252,7 +259,8 @@ final class KvStream implements StreamObserver<ByteString> {
       subscription = topology.onChange(this::topologyChanged);
     }
     send();
-    // Read the flag before taking a frame, or the client's last frame could be missed.
+    // Check whether the client has finished sending before taking the next message. In the
+    // opposite order, the client's last message could be missed.
     boolean noMoreFrames = halfClosed;
     takeFrame();
     if (nextRequest != null) {
@@ -277,8 +285,8 @@ final class KvStream implements StreamObserver<ByteString> {
         nextRequest = RequestDecoder.nextRequest(backlog);
       }
     } finally {
-      // Dispatch the admitted requests even if a later one is malformed, so that they release their
-      // memory.
+      // Execute the requests that were already decoded, even if a later request in the message is
+      // malformed. Otherwise their memory reservations would never be released.
       flushWrites();
       flushGets();
     }
@@ -428,8 +436,8 @@ final class KvStream implements StreamObserver<ByteString> {
     pendingGets.clear();
     List<ReadRequest> requests =
         batch.stream().map(admitted -> admitted.request().getRead()).toList();
-    // Reserve memory for the whole batch of values while they are being read. Afterward, each
-    // reply is covered by its own request's reservation.
+    // Use a temporary memory reservation for all values of the batch while they are being read.
+    // Afterward, each value counts toward the reservation of its own request.
     RequestMemory.Reservation values = RequestMemory.ofThisProcess().open();
     var replies =
         Futures.callAll(
@@ -493,7 +501,8 @@ final class KvStream implements StreamObserver<ByteString> {
 
   private Reply readReply(long id, ReadReply reply) {
     int size = reply.getSerializedSize();
-    // Exclude scan pages, which would skew the estimated reply size of gets.
+    // Update the estimated size of read replies. Scan pages are excluded, because they would skew
+    // the estimate for single-key reads.
     if (!reply.hasScan()) {
       expectedReadBytes.accumulateAndGet(size, (mean, latest) -> mean + (latest - mean) / 8);
     }

@@ -18,13 +18,14 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes client requests only after their memory has been reserved. gRPC would decode them first,
- * and a 4 MiB message can need more than 100 MiB of heap.
+ * Reserves memory for a client request before decoding it. gRPC's default marshaller would decode
+ * the request without any memory check, and a 4 MiB message can need more than 100 MiB of heap.
  */
 final class RequestDecoder {
   /**
-   * The maximum number of objects in a decoded request. No valid request reaches it, since a
-   * metadata value needs at most four objects.
+   * The maximum number of Java objects that decoding one request may create. Valid requests stay
+   * below this limit, because the number of metadata values is limited and each value needs at
+   * most four objects.
    */
   private static final int MAX_OBJECTS = 500_000;
 

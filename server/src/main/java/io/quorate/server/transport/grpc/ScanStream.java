@@ -30,7 +30,7 @@ final class ScanStream {
   private volatile @Nullable Throwable failure;
   private volatile long lastProgressAt = System.nanoTime();
 
-  // Accessed only from step().
+  // Whether the scan's snapshot has been released. Accessed only from step().
   private boolean unpinned;
 
   ScanStream(SingleRequestCall<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
@@ -49,7 +49,8 @@ final class ScanStream {
     Futures.whenDone(
         Futures.callOn(Futures.VIRTUAL_THREADS, open),
         (pinned, cause) -> {
-          // Later pages reuse the memory that was reserved for the first page.
+          // The request needs no further memory, because later pages of the scan reuse the
+          // reservation for the first page.
           exchange.finish();
           scan = pinned;
           if (cause != null) {

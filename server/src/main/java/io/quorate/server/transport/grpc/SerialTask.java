@@ -19,8 +19,8 @@ final class SerialTask {
   }
 
   /**
-   * Schedules a run on the executor, or coalesces the signal if a run is already scheduled or in
-   * progress.
+   * Schedules the task to run on the executor. If the task is already scheduled or running,
+   * ensures that it runs once more after this call.
    */
   void signal() {
     if (signals.getAndIncrement() == 0) {
@@ -29,8 +29,8 @@ final class SerialTask {
   }
 
   /**
-   * Runs the task on the calling thread, or coalesces the signal if a run is already scheduled or
-   * in progress.
+   * Runs the task on the calling thread. If the task is already scheduled or running, only ensures
+   * that it runs once more after this call.
    */
   void signalInline() {
     if (signals.getAndIncrement() == 0) {

@@ -24,12 +24,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A registry of gRPC services that can be extended while the server is running, because nodes
- * exchange their identities before any of them serves data.
+ * A registry to which gRPC services can be added while the server is running. The server must
+ * start before all services exist, because nodes exchange their identities over gRPC during
+ * startup.
  *
- * <p>A call to a Quorate service that is not registered yet fails with UNAVAILABLE and the reason.
- * Clients retry UNAVAILABLE, whereas they would give up on gRPC's default of UNIMPLEMENTED.
- * Thread-safe.
+ * <p>A call to a Quorate service that is not registered yet fails with UNAVAILABLE and an
+ * explanation. Clients retry UNAVAILABLE, whereas they would give up on gRPC's default of
+ * UNIMPLEMENTED. Thread-safe.
  */
 final class ServiceRegistry extends HandlerRegistry {
   private final Map<String, ServerServiceDefinition> services = new ConcurrentHashMap<>();
@@ -96,8 +97,9 @@ final class ServiceRegistry extends HandlerRegistry {
   }
 
   /**
-   * Returns whether the method stays available while client calls are suspended. Members that are
-   * waiting for a new primary must still accept promotion, resync and rollback requests.
+   * Returns whether the gRPC method stays available while client calls are rejected. A member that
+   * is waiting for a new primary must still accept the administrative requests that recover the
+   * cluster: promotion, resync and rollback.
    */
   private static boolean isAlwaysServed(String service, String method) {
     return service.equals(NodeGrpc.SERVICE_NAME)

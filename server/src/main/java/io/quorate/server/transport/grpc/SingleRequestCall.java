@@ -54,7 +54,10 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
     return memory;
   }
 
-  /** Returns the observer for a streamed reply, and sets the callbacks for its events. */
+  /**
+   * Returns the observer to which a server-streaming call writes its replies. The callbacks run
+   * when the transport is ready for more data and when the client cancels the call.
+   */
   ServerCallStreamObserver<R> stream(Runnable ready, Runnable cancelled) {
     onReady = ready;
     onCancel = cancelled;

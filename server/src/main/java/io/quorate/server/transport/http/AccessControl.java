@@ -11,12 +11,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The access policy of the HTTP server. Mutating requests require the bearer token, if one is
- * configured. Browsers may send them only from pages that this server itself has served.
+ * The access policy of the HTTP server. Requests that modify state require the bearer token, if
+ * one is configured. Browsers may send such requests only from pages that this server has served.
  *
  * @param token the bearer token; empty if none is configured
  * @param local whether the port is reachable only from this machine
- * @param insecure whether remote clients may send mutating requests when no token is configured
+ * @param insecure whether remote clients may modify state when no token is configured
  * @param host the host name that this node advertises
  */
 public record AccessControl(String token, boolean local, boolean insecure, String host) {

@@ -487,7 +487,10 @@ final class DocumentRoutes {
     return deleteInChunks(delete.build(), request.concern, 0, context);
   }
 
-  /** Deletes the documents in chunks until no IDs remain. Each chunk has its own timeout. */
+  /**
+   * Deletes the documents with the given IDs in chunks, one write per chunk. Each write has its
+   * own timeout.
+   */
   private CompletableFuture<DeleteReply> deleteInChunks(
       DeleteDocuments delete,
       @Nullable String concern,
@@ -518,8 +521,9 @@ final class DocumentRoutes {
   }
 
   /**
-   * Returns the error to report for a failed chunk. If the delete was only partially applied, the
-   * outcome is reported as UNKNOWN.
+   * Returns the error to report when one chunk of a large delete fails. If some documents were
+   * already deleted, the error has the outcome UNKNOWN, because the request was only partially
+   * applied.
    */
   private static Throwable deleteFailure(long deletedBefore, Throwable failure) {
     if (!(ExceptionCauses.of(failure) instanceof RequestException cause)) {

@@ -54,7 +54,10 @@ record DocumentWrites(KvRequests requests) {
             });
   }
 
-  /** Changes metadata fields by compare-and-set, and retries conflicts until the deadline. */
+  /**
+   * Updates metadata fields of a document with a compare-and-set write. If another client changes
+   * the document concurrently, retries until the deadline.
+   */
   CompletableFuture<WriteReply> updateMetadata(
       String collection,
       String id,
@@ -78,8 +81,8 @@ record DocumentWrites(KvRequests requests) {
               return write(
                   replacement(collection, stored.getFirst(), set, remove), concern, context);
             })
-        // Retry asynchronously: the write completes on the apply thread, which must not perform
-        // reads.
+        // Retry on another thread. The write completes on the thread that applies log entries, and
+        // the retry's read must not block that thread.
         .exceptionallyComposeAsync(
             failure ->
                 failure.getCause() instanceof RequestException rejected

@@ -32,8 +32,8 @@ final class Exchange {
   private static final byte[] NO_FIELDS = {'{', '}'};
 
   /**
-   * The number of copies of a request body for which memory is reserved: a growing buffer, a byte
-   * array, the decoded strings and the command.
+   * The multiple of a request body's size that is reserved in memory. The body exists in up to
+   * four forms: the receive buffer, a byte array, the decoded strings and the command for the log.
    */
   private static final long BODY_COPIES = 4;
 
@@ -80,8 +80,8 @@ final class Exchange {
   }
 
   /**
-   * Encodes a route's result. The result of a mutating request or a status endpoint is exempt from
-   * the memory limit, so that it is always delivered.
+   * Encodes a route's result as an HTTP response. Responses to writes and to status requests are
+   * exempt from the request memory limit, so that they are always delivered.
    */
   private HttpReply encode(Route<?, ?> route, Object content) {
     return HttpReply.of(
@@ -205,8 +205,8 @@ final class Exchange {
   }
 
   /**
-   * Schedules an action to run after the client timeout, unless the returned task is canceled
-   * first.
+   * Schedules an action to run when the timeout for slow clients expires. The caller can cancel
+   * the action through the returned task.
    */
   private Scheduler.Task scheduleTimeout(Runnable onTimeout) {
     return request

@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the key-value and cluster APIs of the node's replication group. While the group is not
- * running, the accessors throw UNAVAILABLE. Thread-safe.
+ * Holds the key-value API and the cluster administration API for the HTTP routes. While the node's
+ * Raft group is not running, the accessors throw UNAVAILABLE. Thread-safe.
  */
 final class GroupApis {
   private final Supplier<String> unavailableReason;
@@ -17,9 +17,10 @@ final class GroupApis {
   private record Apis(KvApi keys, ClusterApi cluster) {}
 
   /**
-   * Creates a holder without APIs.
+   * Creates a holder whose APIs are not available yet.
    *
-   * @param unavailableReason the supplier of the error message while the group is not running
+   * @param unavailableReason supplies the error message for requests that arrive while the node's
+   * Raft group is not running
    */
   GroupApis(Supplier<String> unavailableReason) {
     this.unavailableReason = unavailableReason;

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts failures to HTTP error responses. For a write, the status codes 4xx, 503 and 507
- * guarantee that it was not and never will be applied. With 500 and 504 it may have been applied,
- * and the {@code outcome} field reports what is known.
+ * Converts failures to HTTP error responses. The status codes 4xx, 503 and 507 guarantee that a
+ * write was not applied and never will be. After a 500 or 504, the write may have been applied,
+ * and the response's {@code outcome} field reports what the server knows.
  */
 final class HttpErrors {
   private final StatusMapper errors;

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's HTTP server. It serves all routes, an index of them at {@code /}, and their OpenAPI
- * description at {@code /openapi.json}.
+ * The node's HTTP server. Besides the API endpoints, it serves a list of them at {@code /} and
+ * their OpenAPI description at {@code /openapi.json}.
  */
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
@@ -97,22 +97,22 @@ public final class HttpServer implements AutoCloseable {
     listener = JettyListener.open(config, exchanges, exchanges::handleError);
   }
 
-  /** Enables the endpoints that depend on the replication group. */
+  /** Enables the key-value and cluster endpoints. Called once the node's Raft group is running. */
   public void serve(KvApi keys, ClusterApi cluster) {
     group.set(keys, cluster);
   }
 
   /**
-   * Disables the endpoints that depend on the replication group. They return 503 until {@link
-   * #serve} is called again.
+   * Disables the key-value and cluster endpoints, which need a running Raft group. They return 503
+   * until {@link #serve} is called again.
    */
   public void suspend() {
     group.clear();
   }
 
   /**
-   * Disables the endpoints that depend on the replication group, and blocks for up to {@code
-   * timeout} until in-flight requests have completed.
+   * Disables the key-value and cluster endpoints, and blocks for up to {@code timeout} until
+   * in-flight requests have completed.
    */
   public void drain(Duration timeout) throws InterruptedException {
     suspend();

@@ -66,12 +66,13 @@ final class Json {
   private static final JsonMapper QUERIES =
       BODIES.rebuild().enable(MapperFeature.ALLOW_COERCION_OF_SCALARS).build();
 
-  // These constants limit the JSON tokens in a request body; vector components are counted
-  // separately. No valid request reaches either limit.
+  // The limit on JSON tokens in a request body. The elements of vectors are not counted here,
+  // because they have a separate limit. Valid requests stay below both limits.
   private static final int MAX_TOKENS = 250_000;
   private static final int MAX_VECTOR_COMPONENTS = 1 << 20;
 
-  // The estimated heap usage per token, covering the JSON tree and the command built from it.
+  // The estimated heap usage per JSON token, in bytes. It includes the parsed JSON tree and the
+  // write command that is built from the tree.
   private static final int TOKEN_BYTES = 160;
   private static final int VECTOR_COMPONENT_BYTES = 32;
 
@@ -82,7 +83,8 @@ final class Json {
   private Json() {}
 
   /**
-   * Estimates the heap that the objects of a decoded body need, without creating them.
+   * Estimates how many bytes of heap a JSON request body will need once it is parsed, without
+   * building the parsed objects.
    *
    * @throws RequestException if the body has too many values to be valid
    */
@@ -178,7 +180,10 @@ final class Json {
     }
   }
 
-  /** Rejects unpaired surrogates, which JSON can express but UTF-8 would store as "?". */
+  /**
+   * Rejects JSON that contains unpaired UTF-16 surrogates. JSON escapes can express them, but
+   * encoding them as UTF-8 would silently replace them with "?".
+   */
   private static void requireUnicode(byte[] json) {
     try (JsonParser parser = BODIES.createParser(json)) {
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {

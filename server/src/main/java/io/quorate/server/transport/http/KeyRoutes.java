@@ -139,8 +139,9 @@ final class KeyRoutes {
   }
 
   /**
-   * Converts a failed lease grant to a NOT_APPLIED error. Whatever the outcome of the grant, the
-   * key was not written.
+   * Returns the error for a set request with a TTL whose lease could not be granted. The error has
+   * the outcome NOT_APPLIED, because the key was not written even if the lease was in fact
+   * created.
    */
   private static Throwable leaseGrantFailure(Throwable failure) {
     return isNotApplied(failure)
@@ -156,8 +157,9 @@ final class KeyRoutes {
   }
 
   /**
-   * Fails with the write's error, after revoking the unused lease if the write was definitely not
-   * applied.
+   * Handles a failed write of a key with a TTL, and returns a future that fails with the same
+   * error. If the write was definitely not applied, first revokes the lease that was granted for
+   * the TTL.
    */
   private CompletableFuture<WriteReply> revokeLeaseAndFail(
       long lease, Throwable failure, RequestContext context) {

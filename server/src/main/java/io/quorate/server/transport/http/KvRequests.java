@@ -108,7 +108,7 @@ record KvRequests(Supplier<KvApi> api, BooleanSupplier isVoter) {
     }
     return switch (rejected.error().getCode()) {
       case UNAVAILABLE -> true;
-      // A read-only replica rejects every write with NOT_LEADER and names its primary.
+      // Do not retry on a read-only replica, because it rejects every write with NOT_LEADER.
       case NOT_LEADER -> isVoter.getAsBoolean();
       default -> false;
     };

@@ -8,8 +8,9 @@ import java.util.Optional;
  */
 public interface NodeHealth {
   /**
-   * Returns the reason why the process needs a restart, or empty if it is live. The result must not
-   * depend on other nodes, or a lost quorum would cause the surviving nodes to be restarted.
+   * Returns the reason why the process needs a restart, or empty if no restart is needed. The
+   * result must not depend on other nodes. Otherwise, losing the quorum would make an orchestrator
+   * restart the surviving nodes.
    */
   Optional<String> notLiveReason();
 

@@ -186,7 +186,10 @@ final class OpenApi {
     return withRequired(schema, required);
   }
 
-  /** Adds the list of required properties unless it is empty, which OpenAPI does not allow. */
+  /**
+   * Adds the list of required properties to a schema. An empty list is omitted, because OpenAPI
+   * does not allow it.
+   */
   private static ObjectNode withRequired(ObjectNode schema, ArrayNode required) {
     return required.isEmpty() ? schema : schema.set("required", required);
   }

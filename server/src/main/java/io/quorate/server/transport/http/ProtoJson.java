@@ -12,9 +12,10 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Converts protobuf messages to JSON with the snake_case field names of the .proto file, including
- * default values, and with numbers as JSON numbers. Protobuf's standard JSON format prints 64-bit
- * integers as strings and omits zeros, which is awkward for scripts.
+ * Converts protobuf messages to JSON. The output uses the snake_case field names of the .proto
+ * file, includes fields that have their default value, and prints all integers as JSON numbers.
+ * Protobuf's standard JSON format prints 64-bit integers as strings and omits zeros, which is
+ * awkward for scripts.
  */
 final class ProtoJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;

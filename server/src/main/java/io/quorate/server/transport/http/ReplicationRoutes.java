@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the {@code /replication} HTTP endpoints, which follow the replication guides of other
- * products (Nexus, Vectorizer and the platform). They use the terminology of those guides: the
- * leader is the "master", and all other nodes are "replicas". Any node can report on the whole
+ * Defines the {@code /replication} HTTP endpoints, which report and configure replication. For
+ * compatibility with the replication APIs of other products, such as Nexus and Vectorizer, they
+ * call the leader the "master" and all other nodes "replicas". Any node can report on the whole
  * cluster.
  */
 final class ReplicationRoutes {
@@ -274,8 +274,8 @@ final class ReplicationRoutes {
   }
 
   /**
-   * The cluster status from one node's point of view. The leader reports the summary of all
-   * replicas, and a replica reports its own figures.
+   * The cluster status from one node's point of view. The leader reports replication statistics
+   * for all replicas, whereas a replica reports only its own.
    */
   private record View(ClusterStatus cluster, NodeStatus self) {
     static View of(ClusterStatus cluster, String id) {

@@ -27,8 +27,8 @@ final class Router {
   }
 
   /**
-   * The response of {@code GET /}. It maps each endpoint's path, prefixed with the method unless
-   * that is GET, to its summary.
+   * The response to {@code GET /}, which maps the name of each endpoint to a short description.
+   * The name is the URL path, prefixed with the HTTP method for methods other than GET.
    */
   record Index(Map<String, String> endpoints) {}
 
@@ -92,7 +92,7 @@ final class Router {
       throw HttpException.invalid(
           "each % in a path must be followed by two hexadecimal digits; found " + parameter);
     }
-    if (text.indexOf('\uFFFD') >= 0) { // replaces invalid UTF-8; could alias another key
+    if (text.indexOf('\uFFFD') >= 0) { // U+FFFD indicates invalid UTF-8
       throw HttpException.invalid("the path must be valid UTF-8; found " + parameter);
     }
     return text;

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Downloads the checkpoints that nodes create for one backup. It can be used outside a node, for
- * example by the CLI.
+ * Downloads snapshots (checkpoints) of a node's data in order to create a backup. This class also
+ * works outside a server process, for example in the CLI.
  */
 public final class BackupSource implements CheckpointSource, AutoCloseable {
   private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(10);
@@ -18,7 +18,10 @@ public final class BackupSource implements CheckpointSource, AutoCloseable {
   private final NodeChannels channels = new NodeChannels();
   private final CheckpointClient client;
 
-  /** The action that releases the most recently opened checkpoint. */
+  /**
+   * The action that tells the remote node to release the snapshot that was most recently opened
+   * for download.
+   */
   private volatile Runnable closeLastCheckpoint = () -> {};
 
   public BackupSource() {
@@ -44,8 +47,8 @@ public final class BackupSource implements CheckpointSource, AutoCloseable {
   }
 
   /**
-   * Closes the channels, and releases the last checkpoint so that the node can delete it even if
-   * the download did not finish.
+   * Closes the gRPC channels and releases the last snapshot, so that the remote node can delete
+   * the snapshot even if the download did not finish.
    */
   @Override
   public void close() {

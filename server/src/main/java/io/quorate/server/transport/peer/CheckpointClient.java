@@ -24,15 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads checkpoints from other nodes over gRPC. A stream requests the next chunk only after the
- * previous one has been consumed, so at most one flow-control window is buffered in memory.
+ * Downloads snapshots (checkpoints) of another node's data over gRPC. The next chunk is requested
+ * only after the previous one has been consumed, so at most one HTTP/2 flow-control window is
+ * buffered in memory.
  */
 public final class CheckpointClient implements CheckpointSource {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointClient.class);
 
   /**
-   * The timeout for opening a checkpoint on another node. It is long because that node reads all of
-   * its data once to create the checkpoint.
+   * How long to wait for another node to prepare a snapshot for download. The timeout is long
+   * because that node reads all of its data to create the snapshot.
    */
   private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(10);
 

@@ -9,7 +9,10 @@ import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.Manifest;
 import io.quorate.server.replication.snapshot.ManifestFile;
 
-/** Converts checkpoint manifests and chunks to and from their protobuf messages. */
+/**
+ * Converts the manifest and the data chunks of a snapshot transfer to and from their protobuf
+ * messages.
+ */
 final class CheckpointCodec {
   private CheckpointCodec() {}
 
@@ -31,7 +34,7 @@ final class CheckpointCodec {
   }
 
   /**
-   * Decodes a manifest.
+   * Decodes a snapshot manifest, which lists the snapshot's files.
    *
    * @throws IllegalArgumentException if a file name, an ID or a size is invalid
    */
@@ -45,7 +48,10 @@ final class CheckpointCodec {
             .toList());
   }
 
-  /** Wraps a chunk without copying it. The message takes ownership of the chunk's buffer. */
+  /**
+   * Converts a chunk of a snapshot file to a protobuf message without copying the data. The
+   * message takes ownership of the chunk's buffer.
+   */
   static CheckpointChunk toWire(Chunk chunk) {
     return CheckpointChunk.newBuilder()
         .setOffset(chunk.offset())

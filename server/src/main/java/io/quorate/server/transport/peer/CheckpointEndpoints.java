@@ -24,18 +24,23 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Implements the three checkpoint RPCs of the Node service. They block on the disk and on slow
- * receivers, so they run on a dedicated pool of {@link #MAX_CALLS} threads, and further calls fail
- * with OVERLOADED. Each stream holds one chunk in addition to the transport's buffers.
+ * Implements the RPCs with which other nodes open, download and close a snapshot (checkpoint) of
+ * this node's data. The calls block on the disk and on slow receivers, so they run on a dedicated
+ * pool of {@link #MAX_CALLS} threads. Further calls fail with OVERLOADED. Each download holds one
+ * chunk in memory, in addition to gRPC's buffers.
  */
 public final class CheckpointEndpoints implements Closeable {
   /**
-   * The maximum number of concurrent calls. A receiver uses one stream at a time; the remaining
-   * capacity covers abandoned streams and calls that wait for a checkpoint to be created.
+   * The maximum number of concurrent snapshot transfer RPCs. A receiving node uses only one stream
+   * at a time. The limit leaves room for streams whose receiver has disappeared, and for calls
+   * that are waiting for a snapshot to be created.
    */
   private static final int MAX_CALLS = 8;
 
-  /** How long a receiver may stop reading before its stream fails and its thread is released. */
+  /**
+   * How long a node may stop reading a snapshot download before the stream fails and the sending
+   * thread is released.
+   */
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
 
   private static final int RETRY_AFTER_MS = 1_000;

@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Sends the Hello and Join RPCs to other nodes over gRPC. */
+/**
+ * Sends two RPCs to other nodes over gRPC: Hello, which exchanges node identities, and Join, which
+ * asks to be added to the cluster.
+ */
 public final class GrpcHelloClient implements HelloClient {
   private final Function<String, Channel> channels;
 

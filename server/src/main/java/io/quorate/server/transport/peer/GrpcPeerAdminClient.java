@@ -108,8 +108,8 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
 
   /** Returns whether the call failed while connecting, so that the other node never received it. */
   private static boolean neverConnected(Throwable failure) {
-    // These exceptions come only from connect() and name resolution. The channels do not retry
-    // calls.
+    // These exception types are thrown only by connect() and DNS resolution, before anything is
+    // sent. gRPC retries are disabled, so no earlier attempt can have reached the other node.
     Throwable cause = failure.getCause();
     return cause instanceof ConnectException || cause instanceof UnknownHostException;
   }

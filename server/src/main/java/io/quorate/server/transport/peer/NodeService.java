@@ -29,9 +29,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Hello and
- * checkpoint requests are served from startup, join requests once this node is a running member,
- * and peer streams once their group is open.
+ * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Identity
+ * (Hello) and snapshot requests are served from startup. Requests to join the cluster are served
+ * once this node is a running member. Peer streams are accepted once their Raft group is running
+ * on this node.
  */
 public final class NodeService extends NodeGrpc.NodeImplBase {
   private final HelloService hello;
@@ -44,12 +45,12 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   /**
    * Creates the service.
    *
-   * @param dispatchers a function that returns the dispatcher for a group ID, or empty if that
-   *     group is not open on this node
-   * @param promotions the handler for the steps of a promotion; may block
-   * @param onUnknownGroup a callback that receives the group ID and address of a peer that connects
-   *     on behalf of a group that is not open here, which means that the peer's group lists this
-   *     node's address as a member
+   * @param dispatchers a function that returns the request dispatcher for a Raft group ID, or
+   * empty if that group is not running on this node
+   * @param promotions the handler for the requests that promote a new primary; may block
+   * @param onUnknownGroup called with a peer's Raft group ID and address if the peer connects for
+   * a group that is not running on this node. This means that the peer's group lists this node's
+   * address as a member
    */
   public NodeService(
       HelloService hello,
@@ -64,7 +65,10 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     this.promotions = promotions;
   }
 
-  /** Starts accepting join requests. Called once this node has become a member. */
+  /**
+   * Starts accepting requests from new nodes to join the cluster. Called once this node has itself
+   * become a member.
+   */
   public void enableJoins(JoinService service) {
     joinService = service;
   }

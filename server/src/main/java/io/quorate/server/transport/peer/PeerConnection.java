@@ -32,10 +32,10 @@ import org.slf4j.Logger;
  * The connection to one peer at one address. It manages at most one gRPC stream, the requests in
  * flight on that stream, and the backoff before reconnecting.
  *
- * <p>The fields declared after {@code context} are accessed only within that synchronization
- * context. It runs tasks sequentially on the threads that submit them, so no thread waits for a
- * lock, and a reentrant callback cannot interleave with a running task. Responses bypass the
- * context.
+ * <p>The fields declared after {@code context} are accessed only within that gRPC {@code
+ * SynchronizationContext}. The context runs tasks one at a time on the threads that submit them.
+ * No thread therefore waits for a lock, and a callback cannot interrupt a running task. Responses
+ * are handled outside the context.
  */
 final class PeerConnection {
   static final int MAX_PENDING_REQUESTS = 20_000;
@@ -86,7 +86,10 @@ final class PeerConnection {
   private final SynchronizationContext context;
   private @Nullable Stream stream;
 
-  /** The error message if a different node responds at the peer's address; empty otherwise. */
+  /**
+   * An error message that is set if an unexpected node responded at the peer's address, and is
+   * empty otherwise.
+   */
   private String wrongPeerReason = "";
 
   private long nextDialAt = System.nanoTime();
@@ -180,9 +183,9 @@ final class PeerConnection {
     }
     context.executeLater(
         () -> {
-          // Add the request to the pending map only inside this task. If it were added earlier, a
-          // handshake that completes in between would send the request, and this task would send
-          // it again.
+          // Register the request as pending only here, inside the synchronization context. If it
+          // were registered earlier, a handshake that completes in the meantime would send the
+          // request, and this task would then send it a second time.
           pending.put(id, request);
           send(request);
         });
@@ -224,8 +227,9 @@ final class PeerConnection {
   }
 
   /**
-   * Closes the connection and fails all pending requests. The future yields the channel that was
-   * open, if any, so that the caller can await its termination.
+   * Closes the connection and fails all pending requests. The future completes with the gRPC
+   * channel that was open, or null if there was none, so that the caller can wait for the channel
+   * to terminate.
    */
   CompletableFuture<@Nullable ManagedChannel> close() {
     var channel = new CompletableFuture<@Nullable ManagedChannel>();
@@ -253,11 +257,11 @@ final class PeerConnection {
                   false, "no connection to node " + peer + " at " + address)
               : PeerConnectionException.wrongPeer(wrongPeerReason));
     } else if (open.handshakeDone) {
-      // Mark the request as sent before writing it, because a failed write may still reach the
-      // peer.
+      // Mark the request as sent before writing it to the stream, because the data may reach the
+      // peer even if the write throws.
       request.sent = true;
       write(open, request.frame);
-    } // otherwise it is sent after the handshake
+    } // else: sent once the handshake completes
   }
 
   private @Nullable Stream ensureStream() {
@@ -278,7 +282,7 @@ final class PeerConnection {
   private void write(Stream open, PeerFrame frame) {
     try {
       open.requests.onNext(frame);
-    } catch (IllegalStateException e) { // already closed; onError will follow
+    } catch (IllegalStateException e) { // the stream is already closed
       discardBroken(open, "the stream is closed");
     }
   }
@@ -301,8 +305,8 @@ final class PeerConnection {
       incarnation = response.getIncarnation();
       listener.onPeerUp(peer, before != 0 && before != incarnation);
       for (PendingRequest waiting : pending.values()) {
-        // Recheck the map, because an earlier send may have broken the stream and failed this
-        // request.
+        // Check that the request is still pending. Sending an earlier request in this loop may
+        // have broken the stream, which fails all pending requests.
         if (!waiting.sent && pending.containsKey(waiting.id)) {
           send(waiting);
         }
@@ -324,7 +328,8 @@ final class PeerConnection {
     }
     if (now - current.measuredAt > RTT_INTERVAL_NANOS) {
       current.measuredAt = now;
-      // Measure the round-trip time: the frame ID is the send time, and the peer echoes it.
+      // Send a probe to measure the round-trip time. The message ID is the current time, and the
+      // peer echoes the ID in its response.
       write(current, frames.stamp(PeerFrame.newBuilder().setId(now).setHello(hello.get())));
     }
     long idleNanos = now - lastReceivedAt;
@@ -340,8 +345,9 @@ final class PeerConnection {
   }
 
   /**
-   * Discards a stream that has failed, and marks the connection as broken. In contrast, a stream
-   * that is merely unresponsive is discarded without marking the connection.
+   * Discards a gRPC stream that was closed or reset, and marks the connection as broken. This
+   * method is not used for a stream that has only stopped responding, because the peer may still
+   * be running.
    */
   private void discardBroken(Stream failed, String cause) {
     if (failed == stream) {
@@ -351,8 +357,8 @@ final class PeerConnection {
   }
 
   /**
-   * Discards the stream and fails its requests. The channel is discarded too, so that the next
-   * attempt is not delayed by gRPC's backoff.
+   * Discards the gRPC stream and fails its pending requests. The channel is discarded too, so that
+   * gRPC's backoff does not delay the next connection attempt.
    */
   private void discard(Stream broken, String cause) {
     if (broken != stream) {
@@ -360,7 +366,8 @@ final class PeerConnection {
     }
     stream = null;
     if (!closed) {
-      // Notify the listener before failing the requests, because the lost peer may be the leader.
+      // Notify the listener before failing the requests. If the lost peer is the leader, this node
+      // should know that by the time the requests are retried.
       listener.onPeerDown(peer);
     }
     nextDialAt =

@@ -31,7 +31,8 @@ import org.slf4j.Logger;
 public final class PeerConnectionManager
     implements PeerTransport, PeerConnectionListener, AutoCloseable {
   /**
-   * How often to check for membership changes, measured in periodic sweeps over the connections.
+   * The interval between checks for membership changes, as a number of runs of the periodic
+   * connection maintenance task.
    */
   private static final int MEMBERSHIP_CHECK_SWEEPS = 20;
 
@@ -59,7 +60,7 @@ public final class PeerConnectionManager
           (task, executor) -> task.run());
 
   private final Ticker.Registration sweepTask;
-  private int sweeps; // accessed only by the ticker thread
+  private int sweeps; // counts calls of sweep(); used by a single thread
   private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;

@@ -9,8 +9,9 @@ import io.quorate.server.transport.rpc.StatusMapper;
 import java.io.IOException;
 
 /**
- * Converts the failures of checkpoint RPCs to and from gRPC statuses. A RequestException is carried
- * intact in the trailers. The receiver treats any other failure as a broken connection.
+ * Converts the failures of snapshot transfer RPCs to and from gRPC statuses. A RequestException is
+ * sent unchanged in the gRPC trailers. The receiver treats any other failure as a broken
+ * connection.
  */
 final class PeerErrorCodec {
   private PeerErrorCodec() {}
@@ -27,9 +28,9 @@ final class PeerErrorCodec {
   }
 
   /**
-   * Converts a failed call to an IOException for the caller to throw.
+   * Converts a failed gRPC call to an IOException for the caller to throw.
    *
-   * @throws RequestException if the remote node rejected the call with one
+   * @throws RequestException if the remote node rejected the call with a structured error
    */
   static IOException fromWire(StatusException e) {
     Metadata trailers = e.getTrailers();

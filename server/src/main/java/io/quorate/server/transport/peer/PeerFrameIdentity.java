@@ -10,11 +10,11 @@ import io.quorate.server.api.RequestException;
 import java.util.Optional;
 
 /**
- * Stamps outgoing peer frames with the group ID and protocol version, and validates both on
- * incoming frames.
+ * Adds the Raft group ID and the protocol version to outgoing node-to-node messages (frames), and
+ * validates both on incoming ones.
  */
 public record PeerFrameIdentity(ByteString groupId) {
-  /** Creates an instance for the group with the given ID, a UUID in text form. */
+  /** Creates an instance for the Raft group whose ID is the given UUID string. */
   public static PeerFrameIdentity of(String groupId) {
     return new PeerFrameIdentity(GroupIdCodec.bytes(groupId));
   }
@@ -24,9 +24,9 @@ public record PeerFrameIdentity(ByteString groupId) {
   }
 
   /**
-   * Returns the error for a frame from another group or with a newer protocol version, or empty if
-   * the frame is acceptable. Frames without a group ID are accepted, because older nodes send it
-   * only in the handshake.
+   * Returns an error if a message comes from another Raft group or uses a newer protocol version,
+   * and empty otherwise. Messages without a group ID are accepted, because older Quorate releases
+   * send the ID only in the handshake.
    */
   public Optional<RequestException> rejection(int protocol, ByteString group) {
     if (group.isEmpty() || (group.equals(groupId) && protocol <= GroupIdentities.PROTOCOL)) {

@@ -67,11 +67,11 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   private final long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
   /**
-   * Creates a dispatcher that initially serves only requests for this node's current Raft term,
-   * which a leader sends to confirm its leadership.
+   * Creates a dispatcher. Until more handlers are registered, it serves only requests for this
+   * node's current Raft term, which a leader sends to confirm its leadership.
    *
-   * @param healthy a check of whether the local state can be trusted; a halted node does not
-   *     confirm leadership
+   * @param healthy returns whether this node's data can be trusted; an unhealthy node refuses to
+   * confirm the leader
    */
   public PeerRequestDispatcher(Consensus consensus, BooleanSupplier healthy) {
     this.consensus = consensus;
@@ -84,7 +84,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     requests.put(kind, handler);
   }
 
-  /** Registers the handler for one-way frames of a kind. It receives the sender's peer ID. */
+  /**
+   * Registers the handler for one type of one-way notification from peers. The handler receives
+   * the sender's peer ID and the message.
+   */
   public void onNotification(KindCase kind, BiConsumer<String, PeerFrame> handler) {
     notifications.put(kind, handler);
   }
@@ -108,8 +111,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Closes all streams. Peers then reconnect, and reach the new dispatcher if the group is reopened
-   * on this node.
+   * Closes all incoming peer streams. The peers then reconnect, and reach a new dispatcher if this
+   * node restarts its Raft group.
    */
   @Override
   public void close() {
@@ -126,7 +129,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   private final class ServedStream implements StreamObserver<PeerFrame> {
     // Guarded by its own monitor, because responses are sent from any thread.
     private final ServerCallStreamObserver<PeerFrame> replies;
-    private String peer = ""; // set by the handshake
+    private String peer = ""; // the peer's ID, set by the handshake
     private boolean handshakeDone; // accessed only by gRPC's serialized callbacks
     private boolean terminated;
 
@@ -250,9 +253,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Returns this node's current term, which a leader uses to confirm its leadership. In a group
-   * with several voters, only a voter may confirm. The term is sufficient, because a voter advances
-   * its term before it votes for another leader.
+   * Builds the response to a leader that is confirming its leadership. The response contains only
+   * this node's current Raft term. That is sufficient, because a voter increases its term before
+   * it votes for another leader. If the cluster has several voters, a non-voting member rejects
+   * the request.
    */
   private PeerFrame.Builder term() {
     if (!healthy.getAsBoolean()) {
@@ -312,8 +316,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Estimates the heap that a write occupies until it is applied, assuming about two objects per
-   * metadata value.
+   * Estimates how many bytes of heap a forwarded write occupies until it is applied. The estimate
+   * assumes about two Java objects per document metadata value.
    */
   private static long heapBytes(WriteRequest write) {
     return 2L * write.getSerializedSize()
@@ -321,8 +325,9 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Replaces a result that does not fit in the remaining frame space with a TOO_LARGE error. An
-   * oversized frame would break the connection and fail all in-flight requests.
+   * Returns the result of a forwarded write, or a TOO_LARGE error if the result does not fit in
+   * the response message. An oversized message would break the connection and fail all in-flight
+   * requests.
    */
   private static ForwardResult limitSize(ForwardResult result, int remainingBytes) {
     if (result.getSerializedSize() <= remainingBytes || result.hasError()) {

@@ -34,9 +34,8 @@ public interface PeerTransport {
   }
 
   /**
-   * Returns whether the connection to the peer was closed, reset or refused, and no new one has
-   * succeeded since. A peer that accepts connections but does not respond is unresponsive, not
-   * broken.
+   * Returns whether the connection to the peer was closed, reset or refused, and has not been
+   * reestablished since. Returns false for a peer that accepts connections but does not respond.
    */
   default boolean isBroken(String peer) {
     return false;

@@ -11,12 +11,12 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
  */
 @FunctionalInterface
 public interface Dialer {
-  /** The maximum size of a frame between nodes, in bytes. */
+  /** The maximum size of a message between nodes, in bytes. */
   int MAX_FRAME_BYTES = 16 * 1024 * 1024;
 
   /**
-   * The TCP user timeout: a connection is closed if the remote kernel acknowledges nothing for this
-   * long.
+   * The value of the {@code TCP_USER_TIMEOUT} socket option. A connection is closed if sent data
+   * stays unacknowledged for this long.
    */
   int USER_TIMEOUT_MS = 2000;
 
@@ -28,10 +28,11 @@ public interface Dialer {
   }
 
   /**
-   * Applies the settings that every node-to-node channel needs, regardless of its credentials.
-   * Callbacks run on the transport thread, since they never block. Messages may be as large as a
-   * frame. On Linux, the connection closes if packets go unacknowledged. The connect timeout is
-   * short, so that the next attempt sends a new SYN instead of waiting for the kernel's backoff.
+   * Applies the settings that every node-to-node channel needs, with or without TLS. Callbacks run
+   * on the transport thread, since they never block. The message size limit is {@link
+   * #MAX_FRAME_BYTES}. On Linux, {@code TCP_USER_TIMEOUT} closes a connection whose packets go
+   * unacknowledged. The connect timeout is short, so that a new attempt is made instead of waiting
+   * for the kernel to retransmit the SYN.
    */
   static NettyChannelBuilder configure(NettyChannelBuilder channel) {
     if (Epoll.isAvailable()) {

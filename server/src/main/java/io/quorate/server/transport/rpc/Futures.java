@@ -16,13 +16,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides shared executors, and helpers that report a call's failure through its future even if
- * the call throws.
+ * Provides the executors that all nodes in a process share, and helpers that turn an exception
+ * thrown by an asynchronous call into a failed future.
  */
 public final class Futures {
   /**
-   * Starts a virtual thread per task. Intended for tasks that wait for the disk or for a read
-   * barrier, not for CPU-bound work.
+   * An executor that starts a virtual thread per task. It is intended for tasks that wait for the
+   * disk or for this node to catch up with the log, not for CPU-bound work.
    */
   public static final Executor VIRTUAL_THREADS =
       task -> NodeThreads.virtual().name("kv-request").start(task);
@@ -59,8 +59,8 @@ public final class Futures {
   }
 
   /**
-   * Returns a sequential executor: the current thread's event loop, or {@link #REPLIES} if this
-   * thread is not an event loop.
+   * Returns an executor that runs tasks one at a time. This is the current thread's Netty event
+   * loop, or {@link #REPLIES} if the current thread does not belong to an event loop.
    */
   public static Executor eventLoop() {
     Executor loop = ThreadExecutorMap.currentExecutor();
@@ -68,8 +68,8 @@ public final class Futures {
   }
 
   /**
-   * Submits a task to the executor, or runs it on the calling thread if the executor has shut down.
-   * Throwing instead would keep the caller from completing the remaining requests.
+   * Submits a task to the executor, or runs the task on the calling thread if the executor has
+   * shut down. The tasks complete client requests, so they must not be dropped during shutdown.
    */
   public static void executeOrRun(Executor executor, Runnable task) {
     try {

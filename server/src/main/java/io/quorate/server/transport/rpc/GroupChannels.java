@@ -7,18 +7,18 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Provides channels, by address, whose calls carry this node's group identity, so that nodes of
- * other groups reject them.
+ * Provides gRPC channels to other nodes, by address. Every call on these channels carries the
+ * identity of this node's cluster, so that a node of another cluster rejects the call.
  */
 public final class GroupChannels implements Function<String, Channel> {
   private final NodeChannels channels;
   private final Supplier<Optional<GroupIdentity>> group;
 
   /**
-   * Creates the provider.
+   * Creates the channel provider.
    *
-   * @param group the supplier of this node's group identity, queried for each call; if it is empty,
-   *     the node has no group yet and any node may respond
+   * @param group supplies the identity of this node's cluster for each call. If the result is
+   * empty, this node has not joined a cluster yet, and a node of any cluster may respond
    */
   public GroupChannels(NodeChannels channels, Supplier<Optional<GroupIdentity>> group) {
     this.channels = channels;

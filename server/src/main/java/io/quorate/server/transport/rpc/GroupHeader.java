@@ -17,9 +17,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds this node's group identity to the headers of every response, and rejects calls that are
- * addressed to another group before they reach a service (see group.proto). The check runs once per
- * call, not per message.
+ * Adds the identity of this node's cluster to the headers of every gRPC response, and rejects
+ * calls that are addressed to another cluster (see group.proto). The check runs once per call, not
+ * per message.
  */
 public final class GroupHeader implements ServerInterceptor {
   public static final Metadata.Key<GroupIdentity> KEY =
@@ -34,15 +34,16 @@ public final class GroupHeader implements ServerInterceptor {
   }
 
   /**
-   * Sets this node's group identity. Until it is set, no header is added and no call is rejected.
+   * Sets the identity of this node's cluster. Until the identity is set, responses have no
+   * identity header and no call is rejected.
    */
   public void setIdentity(GroupIdentity identity) {
     ownGroup = identity;
   }
 
   /**
-   * Wraps a channel so that its calls carry the group identity, and nodes of other groups reject
-   * them.
+   * Wraps a channel so that every call carries the given cluster identity. Nodes of other clusters
+   * reject such calls.
    */
   public static Channel attach(Channel channel, GroupIdentity group) {
     Metadata headers = new Metadata();

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches one gRPC channel per address for the node-to-node calls that do not use a peer stream:
- * Hello, Join, forwarded admin calls and checkpoints. Thread-safe.
+ * Caches one gRPC channel per address for the node-to-node calls that do not use the long-lived
+ * peer stream. These are the Hello and Join RPCs, forwarded administrative calls and snapshot
+ * downloads. Thread-safe.
  */
 public final class NodeChannels implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeChannels.class);

@@ -97,9 +97,9 @@ public final class StatusMapper {
   }
 
   /**
-   * Converts the failure of a node-to-node call back to a RequestException. Without the error
-   * trailer, only the transport's status is known. The outcome is then UNKNOWN, unless gRPC reports
-   * that the method is unimplemented.
+   * Converts the failure of a node-to-node gRPC call back to a RequestException. If the response
+   * has no error trailer, the request may or may not have taken effect, so the outcome is UNKNOWN.
+   * The exception is the status UNIMPLEMENTED, which proves that the request was not executed.
    */
   public static RequestException fromStatus(Throwable failure) {
     Throwable cause = unwrap(failure);

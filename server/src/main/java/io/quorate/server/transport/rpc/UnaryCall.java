@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Adapts a unary gRPC call to another node to a CompletableFuture, which fails with the
- * RequestException that the node returned.
+ * Makes a unary gRPC call to another node and returns the result as a CompletableFuture. If that
+ * node returns an error, the future fails with the corresponding RequestException.
  */
 public final class UnaryCall {
   private UnaryCall() {}
@@ -20,7 +20,10 @@ public final class UnaryCall {
     return future(call, StatusMapper::fromStatus);
   }
 
-  /** Starts the call, and converts its failure with {@code failures}. */
+  /**
+   * Starts the gRPC call and returns a future for its response. If the call fails, the future
+   * fails with the exception that {@code failures} returns.
+   */
   public static <T> CompletableFuture<T> future(
       Supplier<ListenableFuture<T>> call, Function<Throwable, RequestException> failures) {
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -49,9 +49,9 @@ public final class DurableStorage {
   }
 
   /**
-   * Deletes a log that ends before the state machine's last applied index, because Ratis cannot
-   * append after a gap. This happens when the local Raft member restarts and installs a checkpoint
-   * that it fetched earlier.
+   * Deletes the Raft log if it ends before the state machine's last applied index, because Ratis
+   * cannot append after a gap. Such a gap arises when the local Raft member restarts and installs
+   * a snapshot that it downloaded earlier.
    */
   private static void discardLogBehindState(RaftServer.Division division, Path directory) {
     SnapshotInfo state = division.getStateMachine().getLatestSnapshot();

@@ -6,12 +6,13 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Builds the InstallSnapshot notification that a leader sends to a member that needs a checkpoint.
- * Ratis 3.3.0 builds it under the local Raft member's lock and uses the term at that moment, which
- * causes two problems. A leader that was deposed while it waited for the lock appears to be the
- * leader of the new term, and a learner follows it until the next election. Also, a leader that
- * steps down holds the lock while it waits five seconds for the blocked appender thread. This class
- * is in Ratis' package because the request builder is not public.
+ * Builds the InstallSnapshot notification that a leader sends to a member that needs a snapshot.
+ * Ratis 3.3.0 builds this request under the server lock and reads the term only then, which causes
+ * two problems. First, a leader that is deposed while waiting for the lock sends the request with
+ * the new term, and a learner then follows the wrong leader until the next election. Second, a
+ * leader that steps down holds the lock while it waits five seconds for the replication thread,
+ * which is blocked on that lock. This class is in Ratis' package because the request builder is
+ * not public.
  *
  * <p>No upstream issue is known. Tested by {@code PurgedLogTest}.
  */

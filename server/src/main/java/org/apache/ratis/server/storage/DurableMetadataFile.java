@@ -22,7 +22,10 @@ public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
     this.durable = current;
   }
 
-  /** Replaces the metadata file of an initialized storage whose log is not open yet. */
+  /**
+   * Makes the Ratis storage use this class for its {@code raft-meta} file. Must be called after
+   * the storage is initialized and before its log is opened.
+   */
   public static void install(RaftStorage storage) throws IOException {
     var replacement =
         new DurableMetadataFile(

@@ -109,8 +109,8 @@ class BootstrapModelTest {
   }
 
   /**
-   * Starts a round of Hello requests, or finishes the current round with the responses received so
-   * far.
+   * Advances the node's discovery by one step. The node either sends Hello requests to all
+   * members, or makes a decision from the responses received so far.
    */
   private void advance(Node node) {
     NodeProcess process = node.process;
@@ -142,7 +142,8 @@ class BootstrapModelTest {
     Identity.Builder self = node.profile.identity(node.identity.nodeId(), false).toBuilder();
     node.process.state.onHello(from).ifPresent(group -> self.setGroup(group.toProto()));
     HelloReply reply = HelloReply.newBuilder().setSelf(self).build();
-    // Rounds overlap deliberately: a late response is delivered into a later round.
+    // Delay the response so that it can arrive after the node has sent its next batch of discovery
+    // requests.
     network.add(
         () -> requester.replies.put(node.name(), new BootstrapState.TimedReply(reply, sentAt)));
   }
@@ -228,8 +229,9 @@ class BootstrapModelTest {
   }
 
   /**
-   * Replays a seed in which a node receives a delayed response about a group whose other members
-   * were wiped, after one of their replacements has already contacted it.
+   * Replays a random seed that triggers a race between a wipe and a delayed response. A node
+   * receives a response about a Raft group whose other members have since been wiped. One of the
+   * wiped members has already contacted the node under its new ID.
    */
   @Test
   void noNodeIsStrandedWhenTheBootstrapNodeAndAnotherAreWiped() {

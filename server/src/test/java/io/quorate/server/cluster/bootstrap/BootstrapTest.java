@@ -122,8 +122,8 @@ class BootstrapTest {
   }
 
   /**
-   * Returns n1 of a three-member configuration, after starting the given members with the data
-   * directories of a different cluster.
+   * Starts the given members as part of a different cluster, and returns a node n1 that is
+   * configured with n1, n2 and n3 as its members.
    */
   private Node nodeAmongForeignMembers(String... others) {
     for (String name : others) {
@@ -166,7 +166,8 @@ class BootstrapTest {
   }
 
   /**
-   * Returns n1 of a three-member configuration, with the data directory of a single-node cluster.
+   * Returns a node n1 that is configured with three members, but whose data directory belongs to a
+   * single-node cluster.
    */
   private Node nodeWithSingleNodeDirectory() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "n1");

@@ -497,7 +497,8 @@ class ElectionTest {
     recorder.start();
     raft.lead(6);
     Thread.startVirtualThread(tasks.getFirst());
-    // The voters are queried in a separate task, concurrently with the wait for an announcement.
+    // Wait for two tasks: one queries the voters, and the other waits for the previous leader's
+    // step-down announcement.
     await().until(() -> tasks.size() == 2);
     intents.add(intent("a", 5, "transfer"));
     tasks.getLast().run();

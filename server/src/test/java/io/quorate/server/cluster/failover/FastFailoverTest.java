@@ -170,7 +170,7 @@ class FastFailoverTest {
 
     await().until(() -> !started.isEmpty());
     assertEquals(List.of("n3 against n1 in 7"), started);
-    for (Node observer : List.of(best, behind)) { // either winner can list the observers
+    for (Node observer : List.of(best, behind)) {
       await()
           .untilAsserted(
               () ->
@@ -288,7 +288,7 @@ class FastFailoverTest {
 
     gone.restart();
 
-    // Both nodes have seen the exit and the new process without starting an election.
+    // Wait until both nodes have seen the peer exit and restart. No election should have started.
     await().until(() -> other.reachable.size() > before && leader.reachable.size() > 2);
     assertEquals(List.of(), started);
   }

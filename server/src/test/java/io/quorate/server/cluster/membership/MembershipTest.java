@@ -248,7 +248,7 @@ class MembershipTest {
     assertFalse(join(D).hasError());
     assertTrue(entry("d").joining());
     raft.follow("b", 6);
-    reconciler.tick(); // clears the expected peers
+    reconciler.tick();
     raft.lead(7);
     reconciler.tick();
     assertEquals(new ForgetNode("d", false), registry.log.getLast());
@@ -274,7 +274,7 @@ class MembershipTest {
 
   @Test
   void aMemberThatLeftUnderAnEarlierLeaderIsRememberedAsRemoved() {
-    registry.with(D, "voter"); // registered as a member, and not in the configuration
+    registry.with(D, "voter"); // simulates a removed member
     reconciler.tick();
     assertEquals(List.of(new ForgetNode("d", true)), registry.log);
   }

@@ -37,8 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * Tests a real Ratis follower against a leader that resends entries over a second connection, as a
- * leader does after an error when it does not know which entries arrived.
+ * Tests a real Ratis follower against a leader that resends entries over a second connection. A
+ * leader does this after a connection error, because it does not know which entries arrived.
  */
 @SuppressWarnings("NullAway.Init") // every test calls start()
 @Tag("integration")

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class CommitPropagationTest {
   /**
-   * An interval so long that no heartbeat carries the commit index. The follower is a learner, so
-   * it never starts an election.
+   * A heartbeat interval so long that the follower cannot learn the commit index from a heartbeat
+   * during the test. The follower is a learner, so the missing heartbeats do not trigger an
+   * election.
    */
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofHours(1);
 

@@ -124,8 +124,9 @@ class FailedApplyTest {
   }
 
   /**
-   * A committed write is reported as applied even if this node fails to store its result. The entry
-   * is in the log, so every node computes the same result, including this one after a restart.
+   * A committed write is reported to the client as applied even if this node fails to write it to
+   * the state machine. This is correct because the entry is in the log, so every node will compute
+   * the same result, including this node after a restart.
    */
   @Test
   void reportsAWriteThatCannotBeStoredAsApplied() throws Exception {

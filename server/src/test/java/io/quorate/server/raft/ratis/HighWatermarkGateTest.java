@@ -161,9 +161,9 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * A change of the write quorum must not be applied before it is in effect. A member that had
-   * applied it would base promotions on the new write quorum, and could miss entries that were
-   * acknowledged under the old, smaller one.
+   * A write quorum change must not be applied until enough members have stored it. Otherwise a
+   * member could base a promotion on the new write quorum, and miss entries that were acknowledged
+   * under the old, smaller one.
    */
   @Test
   void stopsApplyingAtAChangeThatIsNotInEffect() {
@@ -178,8 +178,9 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * Replica "b" may have applied the write quorum of 4 before the primary restarted, and could then
-   * be promoted with the support of "c" alone.
+   * Replica "b" may have applied an earlier change that raised the write quorum to 4, which would
+   * let "b" be promoted with the support of "c" alone. The forced change must wait until such a
+   * promotion is impossible.
    */
   @Test
   void forcedChangeWaitsUntilASkippedChangeCannotAllowAPromotion() {
@@ -222,8 +223,8 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * Entries from the old primary "a" may be applied only once every later promotion is certain to
-   * see the new epoch.
+   * A newly promoted primary may apply its predecessor's entries only once its own first entry is
+   * on enough members that any later promotion would see it.
    */
   @Test
   void firstPrimaryAppliesNothingUntilItsFirstEntryIsInEffect() {
@@ -262,8 +263,9 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * A new primary restarts with a state machine that predates its epoch. It must not mistake a
-   * later forced configuration change for the operator's consent to lose data in the promotion.
+   * A newly promoted primary restarts with a state machine that predates its promotion. The
+   * primary must not mistake a later forced change of the in-sync set for the operator's consent
+   * to lose data in the promotion.
    */
   @Test
   void firstPrimaryDoesNotTreatALaterForcedChangeAsAcceptedLoss() {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A checkpoint transfer whose fetches always fail, for test nodes that have no peer to fetch from.
+ * A stub whose snapshot downloads always fail, for test nodes that have no peer to download from.
  */
 final class NoCheckpoints implements CheckpointTransfer {
   @Override

@@ -40,8 +40,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests leader and epoch changes that happen after a member starts fetching a checkpoint and before
- * it has installed it.
+ * Tests elections and promotions that happen after a member has started to download a snapshot and
+ * before it has installed the snapshot.
  */
 class PendingCheckpointTest implements CheckpointTransfer {
   private static final long FIRST = 100;
@@ -93,8 +93,8 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   /**
-   * Opens an empty engine the first time, and afterward an engine at the position of the fetched
-   * checkpoint.
+   * Opens the storage engine. The first call returns an empty engine, and later calls simulate an
+   * engine into which the downloaded snapshot has been installed.
    */
   private Engine open(Path directory) {
     Engine engine = Engine.open(directory, StoreOptions.SMALL);
@@ -212,7 +212,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
     }
     assertTrue(member.epochs().seal());
 
-    // The next epoch rolls back the last entry of the checkpoint.
+    // The promotion rolls back the last entry that the downloaded snapshot covers.
     assertEquals(
         !fetching, member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
   }

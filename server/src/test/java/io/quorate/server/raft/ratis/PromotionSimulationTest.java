@@ -37,8 +37,8 @@ class PromotionSimulationTest {
   private Path directory;
 
   /**
-   * Creates the temporary directory in memory if {@code /dev/shm} is available, because nodes fsync
-   * every promise.
+   * Creates the temporary directory in memory if {@code /dev/shm} is available. The simulation
+   * would otherwise be slow, because nodes fsync a file in every promotion attempt.
    */
   static final class InMemory implements TempDirFactory {
     @Override

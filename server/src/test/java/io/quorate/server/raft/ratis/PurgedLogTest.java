@@ -34,8 +34,8 @@ class PurgedLogTest {
   }
 
   /**
-   * Returns a host that records the first index in the leader's checkpoint notification and cannot
-   * fetch a checkpoint.
+   * Returns a state machine host that records the log index in the leader's InstallSnapshot
+   * notification, and fails to download the snapshot.
    */
   private StateMachineHost host(Path state) {
     var real = TestRatis.host(state);
@@ -75,11 +75,13 @@ class PurgedLogTest {
     division(restarted).getRaftLog().purge(last).get(10, TimeUnit.SECONDS);
     assertEquals(last + 1, division(restarted).getRaftLog().getStartIndex());
 
-    // Hold the lock that a term change takes; the appender must not wait for it.
+    // Hold the lock that Ratis takes to change the term, to verify that the leader can send the
+    // InstallSnapshot notification without that lock.
     synchronized (division(restarted)) {
       group.fence.lower();
-      // The checkpoint must include the leader's first entry, or the member would make no
-      // progress.
+      // The leader must request a snapshot that covers the first entry remaining in its purged
+      // log. The member would decline an older snapshot as unnecessary, and would then never catch
+      // up.
       assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS).index());
     }
   }

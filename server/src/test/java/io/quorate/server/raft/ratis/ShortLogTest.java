@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a follower whose state machine is ahead of its log, because it was killed while installing
- * a checkpoint or lost power before the log was written. Ratis appends nothing to such a log until
- * the leader changes, so the node deletes the log before it starts.
+ * Tests a follower whose state machine is ahead of its log. This happens if the follower is killed
+ * while installing a snapshot, or loses power before the log is written. Ratis appends nothing to
+ * such a log until the leader changes, so the node deletes the log at startup.
  */
 class ShortLogTest {
   private final PeerAddress self;

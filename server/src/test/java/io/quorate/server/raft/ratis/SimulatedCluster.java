@@ -210,8 +210,9 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   /**
-   * Appends a random write quorum for the current Raft members. Members that have left are removed
-   * by a forced change, as {@code InSyncSetManager} does.
+   * Makes the primary append an entry that sets a random write quorum for the current Raft
+   * members. Members that have left the cluster are dropped from the in-sync set, as {@code
+   * InSyncSetManager} does in production.
    */
   private void configure(Node primary) {
     Set<String> before = primary.gate().replicas().map(ReplicaSet::members).orElse(Set.of());
@@ -235,8 +236,8 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   /**
-   * Wipes the node, but only if every node has applied the replacement of the previously wiped
-   * node.
+   * Erases the node's data, as if its disk had been replaced. Does nothing until all nodes have
+   * applied the membership change that replaced the previously erased node.
    */
   private void wipe(Node node) {
     if (wipes
@@ -296,7 +297,10 @@ final class SimulatedCluster implements AutoCloseable {
     coordinators.add(new SimulatedCoordinator(node.id, acceptLoss, work));
   }
 
-  /** Starts promotions of both nodes and interleaves their requests in short turns. */
+  /**
+   * Starts promoting both nodes concurrently, and lets the two promotion coordinators take turns
+   * sending a few requests each.
+   */
   private void race(Node one, Node other) {
     promote(one, one, acceptsLoss && random.nextBoolean());
     promote(other, other, acceptsLoss && random.nextBoolean());
@@ -338,9 +342,9 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   /**
-   * Stops injecting faults and drives the cluster until all nodes follow one primary or diverged
-   * histories are reported. Verifies that all acknowledged writes survive unless data loss was
-   * accepted, which recovery does only if a node was wiped.
+   * Stops injecting faults and runs the cluster until all nodes follow one primary or report
+   * diverged logs. Then verifies that no acknowledged write was lost, unless a promotion was
+   * forced. This method itself forces a promotion only if a node's data was erased.
    */
   void recover() {
     heal();
@@ -462,7 +466,7 @@ final class SimulatedCluster implements AutoCloseable {
           Objects.requireNonNull(coordinator).acceptsLoss);
     }
     // Hide concurrent promotions from the coordinators, because safety must not depend on one
-    // yielding to the other.
+    // coordinator backing off when it notices another.
     return CompletableFuture.completedFuture(reply.toBuilder().clearPromoting().build());
   }
 
@@ -488,7 +492,7 @@ final class SimulatedCluster implements AutoCloseable {
     /** The current epoch, or null if the group is not open. */
     private @Nullable GroupSpec epoch;
 
-    /** The epoch in which the log was last written. */
+    /** The epoch (the tenure of a primary) in which this node last wrote to its log. */
     private @Nullable GroupSpec lastLoggedEpoch;
 
     private boolean closed;
@@ -606,7 +610,10 @@ final class SimulatedCluster implements AutoCloseable {
           : admit(this, next).orElseThrow(() -> RequestException.unavailable("not admitted"));
     }
 
-    /** Runs the periodic check in which a node looks for a later epoch to follow. */
+    /**
+     * Runs the periodic check in which a node asks whether a new primary has been promoted that it
+     * should follow.
+     */
     void poll() {
       if (!up) {
         return;

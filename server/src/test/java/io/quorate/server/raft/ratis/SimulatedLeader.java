@@ -89,16 +89,16 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
   }
 
   /**
-   * Notifies the member that it needs a checkpoint because the leader's log starts at the given
-   * index.
+   * Sends an InstallSnapshot notification, which tells the member that it needs a snapshot because
+   * the leader's log starts at the given index.
    */
   InstallSnapshotResult notifyCheckpoint(long first) throws Exception {
     return notifyCheckpoint(first, InstallSnapshotRequestProto.newBuilder());
   }
 
   /**
-   * Sends a checkpoint notification that also carries the membership as of the entry before {@code
-   * first}.
+   * Sends an InstallSnapshot notification that also carries the Raft membership. {@code first} is
+   * the first index in the leader's log.
    */
   InstallSnapshotResult notifyCheckpoint(long first, List<RaftPeer> members) throws Exception {
     var notification = InstallSnapshotRequestProto.newBuilder();

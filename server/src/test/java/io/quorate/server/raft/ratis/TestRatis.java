@@ -63,7 +63,10 @@ final class TestRatis {
     return new PeerAddress(id, id, "127.0.0.1:1", "127.0.0.1:" + port, "");
   }
 
-  /** Returns a state machine host that has its own engine and cannot fetch checkpoints. */
+  /**
+   * Returns a minimal host for a test state machine. It opens its own storage engine and cannot
+   * download snapshots.
+   */
   static StateMachineHost host(Path state) {
     return new WarmupGroup.Host(state);
   }

@@ -37,7 +37,7 @@ class ConsistencyCheckerTest {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
   private final List<Member> members = new ArrayList<>();
   private long index;
 
@@ -203,7 +203,10 @@ class ConsistencyCheckerTest {
     }
   }
 
-  /** A majority of members agree, but no leader could be elected without the voter that differs. */
+  /**
+   * A voter with wrong data must not halt if the remaining voters could not elect a leader without
+   * it.
+   */
   @Test
   void aVoterNeededForQuorumKeepsServing() throws InterruptedException {
     start("a", "b", "c");

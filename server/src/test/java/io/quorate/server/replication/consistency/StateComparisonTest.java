@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests scrubs of members that apply the same entries unless a test injects a difference. */
 class StateComparisonTest {
-  /** More keys than fit into one listing response. */
+  /** The number of keys to write, chosen so that listing them takes more than one response. */
   private static final int KEYS = 3000;
 
   @TempDir private Path directory;
@@ -82,7 +82,7 @@ class StateComparisonTest {
     }
     IntStream.range(0, KEYS)
         .mapToObj(key -> put("key-%05d".formatted(key), "x".repeat(200)))
-        .gather(Gatherers.windowFixed(500)) // within the work budget of one entry
+        .gather(Gatherers.windowFixed(500)) // a log entry may do only limited work
         .forEach(puts -> applyToAll(puts.toArray(Command[]::new)));
   }
 

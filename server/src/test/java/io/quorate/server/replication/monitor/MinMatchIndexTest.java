@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MinMatchIndexTest {
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // tests overflow
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(3);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final MinMatchIndex minMatchIndex =

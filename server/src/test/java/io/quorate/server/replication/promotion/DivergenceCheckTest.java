@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 class DivergenceCheckTest {
   private static final Ancestor FIRST = new Ancestor("first", 1, 3, 100, false);
 
-  /** Returns the reply of a member whose log contains entries of its current epoch. */
   private static PromotionStepReply member(int epoch, boolean forced, Ancestor... ancestors) {
     var initialSet = new ReplicaSet("a", Set.of("a"), 1, "semi-sync", 1, forced, epoch);
     var group =

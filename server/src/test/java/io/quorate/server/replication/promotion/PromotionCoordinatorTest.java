@@ -300,7 +300,7 @@ class PromotionCoordinatorTest {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       Files.createDirectory(directory.resolve("n2/node.json.new"));
       var n1 = members.get(1);
-      assertFails(ErrorCode.ABANDONED, "n2 could not be sealed", () -> n1.promote("n2", false));
+      assertFails(ErrorCode.ABANDONED, "n2 did not stop accepting", () -> n1.promote("n2", false));
       assertEquals(List.of("n1"), members.serving());
       assertEquals(3, n1.group.epoch());
     }

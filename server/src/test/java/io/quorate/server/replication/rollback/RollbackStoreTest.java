@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RollbackStoreTest {
-  /** Older versions, which did not support documents, wrote rollbacks in this format. */
+  /**
+   * Quorate releases that predate document support saved rolled-back writes in this keys-only
+   * format.
+   */
   @Test
   void readsARollbackThatContainsOnlyKeys(@TempDir Path directory) throws IOException {
     var lost =

@@ -90,8 +90,8 @@ class CheckpointInstallerTest {
   }
 
   /**
-   * Opens the state as startup would, asserts that exactly one generation remains, and returns its
-   * label ("old" or "new").
+   * Opens the state directory as startup would, asserts that exactly one copy of the state
+   * remains, and returns that copy's label ("old" or "new").
    */
   private String recover() throws IOException {
     try (RocksStore store = state.open(StoreOptions.SMALL);
@@ -179,7 +179,8 @@ class CheckpointInstallerTest {
   }
 
   /**
-   * Installs the staged files in a separate state directory, and returns the resulting generation.
+   * Installs the downloaded snapshot in a separate state directory, and returns the path of the
+   * installed copy.
    */
   private Path installElsewhere() throws IOException {
     Path elsewhere = temp.resolve("elsewhere");

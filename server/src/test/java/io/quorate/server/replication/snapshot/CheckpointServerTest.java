@@ -86,7 +86,10 @@ class CheckpointServerTest {
     assertEquals(ErrorCode.NOT_FOUND, code(e));
   }
 
-  /** A reopened group may have rolled back entries that the old checkpoint includes. */
+  /**
+   * An old snapshot must not be reused after the Raft group is reopened, because entries in that
+   * snapshot may have been rolled back.
+   */
   @Test
   void createsANewCheckpointAfterTheGroupIsReopened() throws IOException {
     Manifest first = server.open(GROUP, "b");

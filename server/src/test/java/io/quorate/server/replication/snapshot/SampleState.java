@@ -25,8 +25,8 @@ final class SampleState implements CheckpointFactory {
   volatile String damaged = "";
 
   /**
-   * The number of initial checkpoints whose manifest lists a wrong checksum for the {@link
-   * #damaged} file.
+   * How many snapshots list a wrong checksum for the {@link #damaged} file before later snapshots
+   * list the correct one.
    */
   volatile int timesDamaged = Integer.MAX_VALUE;
 

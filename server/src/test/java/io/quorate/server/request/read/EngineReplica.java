@@ -16,16 +16,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** A {@link StateAccess} backed by a real engine, to which the test applies entries directly. */
+/**
+ * A {@link StateAccess} for tests, backed by a real storage engine. The test applies log entries
+ * to the engine directly, without Raft.
+ */
 public final class EngineReplica implements StateAccess, AutoCloseable {
   volatile long generation = 1;
 
-  /** A hook that runs before each view is opened. */
+  /** A hook that runs just before each read view of the storage engine is opened. */
   volatile Runnable onView = () -> {};
 
   /**
-   * An index that {@link #applied} reports even though the engine is behind it, to simulate a state
-   * that was reopened at an earlier index.
+   * The log index that {@link #applied} reports even if the storage engine has not reached it.
+   * Tests set it to simulate a database that was reopened at an earlier index.
    */
   volatile long reportedIndex;
 

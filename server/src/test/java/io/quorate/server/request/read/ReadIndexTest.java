@@ -243,7 +243,7 @@ class ReadIndexTest {
     try (ReadIndex renewing = new ReadIndex(group, transport)) {
       renewing.leased().join();
       await().atMost(3, SECONDS).until(() -> transport.requests.size() >= 6);
-      // Renewal stops one second after the last lease read.
+      // The leader stops renewing its lease one second after the last read that used the lease.
       AtomicInteger before = new AtomicInteger();
       await()
           .during(FakeGroup.ELECTION_TIMEOUT.multipliedBy(2))

@@ -199,7 +199,7 @@ class ReadServiceTest {
   void waitsForAReopenedStateToCatchUp() {
     group.becomeLeader(5).commitIndex = 11;
     transport.onRequest = asked -> asked.respondWithTerm(5);
-    replica.reportedIndex = 11; // reached 11, then reopened at 10
+    replica.reportedIndex = 11;
     var reply = get(at(Consistency.LINEARIZABLE));
     AtomicInteger views = new AtomicInteger();
     replica.onView = views::incrementAndGet;

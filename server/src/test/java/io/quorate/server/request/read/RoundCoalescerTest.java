@@ -83,7 +83,7 @@ class RoundCoalescerTest {
                     ? slow
                     : CompletableFuture.completedFuture(remaining.decrementAndGet()));
     CompletableFuture<Integer> last = new CompletableFuture<>();
-    // Each completion requests the next round.
+    // Whenever a round completes, its callback immediately requests another round.
     var _ = rounds.join().thenAccept(new Rejoiner(rounds, last)::accept);
     slow.complete(1);
     assertEquals(0, last.getNow(-1));

@@ -48,7 +48,7 @@ class ClusterClockTest {
       ClusterClock leader = nodes.getFirst();
       leader.startFrom(START_MS);
       long logged = START_MS;
-      List<long[]> entries = new ArrayList<>(); // real time, cluster time
+      List<long[]> entries = new ArrayList<>(); // pairs of (real time, cluster time)
       for (int step = 0; step < 100; step++) {
         nowMs += random.nextBoolean() ? random.nextLong(100) : random.nextLong(120_000);
         if (random.nextInt(4) == 0) {

@@ -30,7 +30,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the policy's predictions against a real engine that applies the same entries later. */
+/**
+ * Tests that every write that {@link EarlyAckPolicy} would acknowledge before its commit really
+ * succeeds when a storage engine applies it later.
+ */
 class EarlyAckPolicyTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
@@ -57,8 +60,9 @@ class EarlyAckPolicyTest {
   }
 
   /**
-   * Timestamps can go backward, because a leader that is not ready reuses the time of the last
-   * applied entry.
+   * A client session must stay expired even if a later log entry has an earlier timestamp. This
+   * can happen because a newly elected leader reuses the timestamp of the last applied entry until
+   * it is ready to serve.
    */
   @Test
   void aSessionExpiredByAnInFlightEntryStaysExpired() {
@@ -106,7 +110,7 @@ class EarlyAckPolicyTest {
 
   private int apply(Engine engine, Logged logged) {
     List<AppliedCommand> results = engine.apply(1, ++index, logged.entry());
-    logged.applied().set(random.nextInt(10) > 0); // sometimes the outcome stays unknown
+    logged.applied().set(random.nextInt(10) > 0); // sometimes never reported as applied
     for (int offset = 0; offset < results.size(); offset++) {
       AppliedCommand result = results.get(offset);
       if (logged.eligible().get(offset)) {

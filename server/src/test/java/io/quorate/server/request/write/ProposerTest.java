@@ -54,7 +54,8 @@ class ProposerTest {
       new KvOperation.Put(Bytes.utf8("key"), Bytes.utf8("value"), Precondition.NONE, 0, false);
 
   /**
-   * The committed entries. By default an entry commits immediately if the node is a ready leader.
+   * The log entries that the fake Raft group has committed. By default, a proposed entry commits
+   * immediately if this node is the leader and is ready to serve.
    */
   private final List<Entry> entries = new CopyOnWriteArrayList<>();
 
@@ -275,10 +276,10 @@ class ProposerTest {
   void rejectsAllWritesIfTheLeaderIsNotReadyInTime() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
     List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
-    for (int number = 0; number < 25; number++) { // three entries
+    for (int number = 0; number < 25; number++) { // fills three log entries
       writes.add(proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))));
     }
-    Awaitility.await().until(() -> proposer.queued() < 25); // the first is dequeued
+    Awaitility.await().until(() -> proposer.queued() < 25);
     nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
     for (CompletableFuture<ProposalResult> write : writes) {
       assertEquals(ErrorCode.UNAVAILABLE, rejection(write).error().getCode());
@@ -309,7 +310,7 @@ class ProposerTest {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
     CompletableFuture<ProposalResult> first =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    Awaitility.await().until(() -> proposer.queued() == 0); // dequeued, not submitted
+    Awaitility.await().until(() -> proposer.queued() == 0);
     CompletableFuture<ProposalResult> second =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     proposer.close();

@@ -175,8 +175,8 @@ class WriteForwarderTest {
   }
 
   /**
-   * Fails any retry to the old leader as not sent. Always returns false, so that the caller keeps
-   * polling.
+   * If a write was forwarded to the former leader again, fails that request as undelivered. Always
+   * returns false, so that the test's polling loop continues.
    */
   private boolean failRetryToOldLeader() {
     FakePeerTransport.SentRequest last = transport.requests.getLast();

@@ -49,7 +49,7 @@ class DataDirectoryTest {
         List.of(new GroupSpec.Member(directory.nodeId(), "n1", "h:0", "h:1", "h:2", true)));
   }
 
-  /** Creates a data directory whose node has entered the group, and returns the node ID. */
+  /** Creates a data directory whose node has joined a Raft group, and returns the node ID. */
   private String createInGroup() {
     try (DataDirectory directory = open()) {
       directory.enter(groupOf(directory));
@@ -304,7 +304,6 @@ class DataDirectoryTest {
     assertEquals("kept", Files.readString(state(old).resolve("file")));
   }
 
-  /** Version 0.1.0 created empty directories for a node that had not entered a group yet. */
   @Test
   void keepsRetiredDataWhenRemovingEmptyLegacyDirectories() throws IOException {
     open().close();
@@ -484,10 +483,6 @@ class DataDirectoryTest {
     assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
   }
 
-  /**
-   * If the node crashes after entering a new epoch but before migrating its log to that epoch, the
-   * log must still be attributed to the previous epoch.
-   */
   @Test
   void entersALaterEpochBeforeTheLogIsMigrated() throws IOException {
     createInGroup();

@@ -89,7 +89,7 @@ class DiskWatchdogTest {
       hangs = true;
       Awaitility.await().until(() -> hanging);
       pausedNanos.addAndGet(Duration.ofHours(1).toNanos());
-      int before = clockReads.get(); // only the watcher reads the clock now
+      int before = clockReads.get();
       Awaitility.await().until(() -> clockReads.get() > before + 2);
       assertTrue(watchdog.canWrite());
       hangs = false;

@@ -40,7 +40,10 @@ class AnalyzerVersionsTest {
   private final Engine engine;
   private final SearchIndexes indexes;
 
-  /** While set, the indexer does no work, so searches analyze the documents themselves. */
+  /**
+   * Whether background indexing is paused, which forces searches to analyze the documents
+   * themselves.
+   */
   private volatile boolean indexerPaused = true;
 
   AnalyzerVersionsTest(@TempDir Path directory) {
@@ -160,8 +163,8 @@ class AnalyzerVersionsTest {
   }
 
   /**
-   * The expected state digest and index directory name come from the code as it was before text
-   * analyzers were versioned.
+   * The expected digest and directory name were recorded before text analyzers were versioned.
+   * They must not change for existing collections.
    */
   @Test
   void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {

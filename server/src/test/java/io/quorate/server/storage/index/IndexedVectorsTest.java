@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a vector index by driving it step by step against a real engine. */
+/** Tests a vector index by running its indexing steps manually against a real storage engine. */
 @Tag("integration")
 class IndexedVectorsTest {
   private static final String NAME = "documents";
@@ -92,7 +92,7 @@ class IndexedVectorsTest {
     return new VectorIndex(vectors, directory.resolve("index"));
   }
 
-  /** Runs indexing steps until the index has caught up with the view and has no work left. */
+  /** Runs indexing steps until the index reflects all documents in the given view. */
   private static void catchUp(VectorIndex index, StateView view) throws IOException {
     index.attach(view, 1);
     do {
@@ -128,8 +128,8 @@ class IndexedVectorsTest {
   }
 
   /**
-   * The index is closed in the middle of a step, and the entry that it was indexing is then rolled
-   * back.
+   * Closes the index while it is indexing a write, and then rolls that write back. Searches must
+   * still find every document.
    */
   @Test
   void aRolledBackEntryHidesNoDocument() throws IOException {
@@ -185,8 +185,8 @@ class IndexedVectorsTest {
   }
 
   /**
-   * If the index still included deleted vectors, searches near them would find too few hits and
-   * fall back to brute force.
+   * Deleted vectors must not be returned from the index. Otherwise, a search near them would find
+   * too few live documents and fall back to brute force.
    */
   @Test
   void omitsDeletedUnreachableVectors() throws IOException {
@@ -200,7 +200,7 @@ class IndexedVectorsTest {
       }
       put(
           engine,
-          List.of(document("first", randomVector(random, 1 << 16, 1)))); // sets a coarse scale
+          List.of(document("first", randomVector(random, 1 << 16, 1))));
       try (var first = engine.view();
           var index = index(first)) {
         catchUp(index, first);
@@ -228,7 +228,10 @@ class IndexedVectorsTest {
     }
   }
 
-  /** Lucene gives nearby vectors identical scores if they are scaled to a length of about 1. */
+  /**
+   * If such vectors were scaled to a length of about 1, rounding would give them identical Lucene
+   * scores.
+   */
   @Test
   void distinguishesNearbyVectorsFarFromTheOrigin() throws IOException {
     var seed = System.nanoTime();
@@ -362,8 +365,8 @@ class IndexedVectorsTest {
   }
 
   /**
-   * With this many dimensions, a graph search misses some neighbors. Other tests rely on the exact
-   * search to measure recall.
+   * Checks that the exact search misses no neighbors, because other tests use it as the ground
+   * truth for recall. The dimension is high enough that an approximate search would miss some.
    */
   @Test
   void exactSearchFindsAllDocumentsAboveItsLowestScore() {

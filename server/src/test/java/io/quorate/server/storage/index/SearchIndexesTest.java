@@ -149,8 +149,8 @@ class SearchIndexesTest {
   }
 
   /**
-   * The indexer must return to normal CPU priority when searches fall back to brute force.
-   * Otherwise those searches would starve it, and the index that they need would not get built.
+   * Indexing normally runs at low CPU priority. It must switch to normal priority when searches
+   * fall back to brute force, because those searches would otherwise starve it of CPU.
    */
   @Test
   @Tag("integration") // needs Linux
@@ -169,12 +169,11 @@ class SearchIndexesTest {
   }
 
   /**
-   * Builds an index and then changes the documents while the index is closed. The document count
-   * stays the same, because a smaller collection would get no index.
+   * Builds an index, and then changes the documents while the index is closed. The number of
+   * documents stays the same, because a smaller collection would not be indexed.
    *
-   * @return the ID of a deleted document. It is far from the newly written vectors, so that a
-   *     search near them still finds enough hits in the stale index and does not fall back to brute
-   *     force
+   * @return the ID of a deleted document that is still in the stale index. Its vector is far from
+   * the newly written ones, so searches near those do not fall back to brute force
    */
   private String createStaleIndex() {
     String deleted;
@@ -191,12 +190,9 @@ class SearchIndexesTest {
     return deleted;
   }
 
-  /**
-   * Asserts that every search returns current results, up to and including the first one that uses
-   * the index.
-   */
+  /** Repeats a search until it is served from the index, and asserts that no result is stale. */
   private void assertResultsAreCurrent(String deleted) {
-    isFull = true; // prevents a rebuild
+    isFull = true; // a full disk prevents an index rebuild
     try (var indexes = open()) {
       await()
           .atMost(TIMEOUT)
@@ -212,13 +208,19 @@ class SearchIndexesTest {
     }
   }
 
-  /** After a crash, the index is at its last commit while the state reflects the entire log. */
+  /**
+   * After a crash, the search index reverts to its last Lucene commit, while the documents are
+   * fully recovered from the Raft log.
+   */
   @Test
   void returnsCurrentResultsFromAStaleIndexAfterACrash() {
     assertResultsAreCurrent(createStaleIndex());
   }
 
-  /** A full sync transfers the sender's last index commit, which may be older than its state. */
+  /**
+   * A snapshot transfer includes the sender's last Lucene commit, which may be older than the
+   * documents in the snapshot.
+   */
   @Test
   void returnsCurrentResultsFromAStaleIndexAfterAFullSync() throws IOException {
     var sent = Files.createDirectory(directory.resolve("sent"));
@@ -232,8 +234,8 @@ class SearchIndexesTest {
   }
 
   /**
-   * Simulates a Lucene index that was committed just before the last step of its build, and checks
-   * that later starts do not have to rescan it.
+   * Simulates an index whose last Lucene commit was made just before its build finished. Checks
+   * that the documents are not rescanned at every later startup.
    */
   @Test
   void doesNotSweepACompleteIndexAtEveryStart() throws IOException {

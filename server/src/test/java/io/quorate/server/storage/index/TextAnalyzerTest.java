@@ -18,8 +18,8 @@ import org.apache.lucene.store.ByteBuffersDirectory;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pins the output of each analyzer version. A library upgrade that changes these terms needs a new
- * version (design 043).
+ * Pins the terms that each text analyzer version produces. If a library upgrade changes them, a
+ * new analyzer version is required (design 043).
  */
 class TextAnalyzerTest {
   private static final String TEXT =
@@ -50,7 +50,10 @@ class TextAnalyzerTest {
         terms(Version.V2));
   }
 
-  /** A document that Lucene rejects would stop the indexer of its collection. */
+  /**
+   * Lucene must accept any text, because one rejected document would stop indexing for the whole
+   * collection.
+   */
   @Test
   void anyTextCanBeIndexedSearchedForAndHighlighted() throws IOException {
     long seed = Long.getLong("quorate.seed", System.nanoTime());

@@ -32,7 +32,10 @@ class LocalStateTest {
         ErrorCode.UNAVAILABLE, assertThrows(RequestException.class, state::view).error().getCode());
   }
 
-  /** The new leader's log may never reach the index that the old leader's log had. */
+  /**
+   * After a leader change, the log may be truncated and never reach the awaited index, so the
+   * caller must stop waiting.
+   */
   @Test
   void releasesAWaiterWhenALaterTermIsApplied() {
     state.applied(new TermIndex(1, 3));
@@ -48,7 +51,10 @@ class LocalStateTest {
     assertFalse(later.isDone());
   }
 
-  /** A full sync may close the engine while a status request or a gauge is querying it. */
+  /**
+   * Installing a snapshot closes the storage engine, possibly while a status request or a metric
+   * is querying it.
+   */
   @Test
   void isUnavailableWhenTheEngineClosesDuringAQuery() {
     Engine engine = Engine.open(directory, StoreOptions.DEFAULT);

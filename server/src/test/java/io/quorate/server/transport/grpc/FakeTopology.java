@@ -5,7 +5,7 @@ import io.quorate.server.api.TopologySource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A topology source whose topology is set by the test. */
+/** A fake that reports whichever leader and cluster members the test sets. */
 final class FakeTopology implements TopologySource {
   final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Topology current = Topology.newBuilder().setTerm(1).setLeader("n1:7400").build();

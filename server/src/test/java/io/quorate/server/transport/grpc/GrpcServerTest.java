@@ -64,7 +64,10 @@ class GrpcServerTest {
     }
   }
 
-  /** Creates a cluster service whose configurator echoes the JSON that it receives. */
+  /**
+   * Creates the gRPC cluster administration service with a fake handler for replication settings,
+   * which echoes the JSON that it receives.
+   */
   private static ClusterService cluster(TestGrpcServer server) {
     return new ClusterService(
         FakeCluster::new,

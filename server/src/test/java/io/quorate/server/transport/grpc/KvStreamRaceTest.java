@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that no frame is lost while another thread signals the stream continuously. */
+/**
+ * Tests that a client stream loses no messages while another thread keeps waking up the stream's
+ * processing task.
+ */
 class KvStreamRaceTest {
   private static final int FRAMES = 200_000;
 

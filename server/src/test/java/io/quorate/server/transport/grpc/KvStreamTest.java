@@ -215,7 +215,7 @@ class KvStreamTest {
     server.reads.valueBytes = 100_000;
     TestGrpcServer.Client client = server.stream();
     int below = (int) (KvStream.SLOW_READER_BYTES / 100_000) / 2;
-    for (int id = 0; id < below; id++) { // warm up the stream's reply size estimate
+    for (int id = 0; id < below; id++) { // lets the server learn the reply size
       int sent = id + 1;
       client.send(TestGrpcServer.read(id));
       await().until(() -> server.reads.served.get() == sent);
@@ -224,7 +224,7 @@ class KvStreamTest {
     for (int id = below; id < total; id++) {
       client.send(TestGrpcServer.read(id));
     }
-    int bound = below * 2 + 40; // plus the transport's buffers
+    int bound = below * 2 + 40;
     await()
         .during(Duration.ofMillis(500))
         .atMost(Duration.ofSeconds(20))

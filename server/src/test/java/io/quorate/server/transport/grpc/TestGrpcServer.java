@@ -26,7 +26,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test fixture with a real gRPC server on a loopback port, backed by fakes, and a channel to it.
+ * A test fixture that runs a real gRPC server with fake read and write APIs on a loopback port,
+ * and provides a client channel to that server.
  */
 final class TestGrpcServer implements AutoCloseable {
   static final int VALUE_BYTES = 1000;

@@ -71,7 +71,7 @@ final class FakeKeys implements WriteApi, ReadApi {
               DeleteResult.newBuilder()
                   .setDeleted(values.remove(operation.getDelete().getKey()) != null));
       case LEASE_GRANT -> result.setLease(LeaseResult.newBuilder().setLeaseId(LEASE));
-      default -> {} // document operations
+      default -> {} // document operations are ignored
     }
     return WriteReply.newBuilder()
         .setResult(result)

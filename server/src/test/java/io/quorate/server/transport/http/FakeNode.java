@@ -50,7 +50,10 @@ final class FakeNode implements NodeHealth {
     return server;
   }
 
-  /** Simulates a promotion away from n1. Promoting n9 is rejected. */
+  /**
+   * Simulates a request to promote another node to primary in place of n1. A request to promote
+   * the node n9 is rejected.
+   */
   static PromotionReply promote(PromotionRequest request) {
     if (request.getNode().equals("n9")) {
       throw RequestException.refused("n9 is unreachable");
@@ -62,7 +65,10 @@ final class FakeNode implements NodeHealth {
         .build();
   }
 
-  /** Simulates a configurator that accepts only the role "master" and echoes the JSON. */
+  /**
+   * Simulates the handler of /replication/configure. It accepts only the role "master", and echoes
+   * the request's JSON.
+   */
   static ReplicationConfigurator.Reply configure(String json) {
     if (!json.contains("\"role\":\"master\"")) {
       throw new ConfigException(List.of("role: this node stays a master"));

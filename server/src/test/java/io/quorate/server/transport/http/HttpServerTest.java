@@ -87,8 +87,8 @@ class HttpServerTest {
   }
 
   /**
-   * Guards against the behavior of the JDK's HTTP server, which closes each connection after its
-   * response once 200 connections are idle.
+   * Idle connections must stay open even if there are many of them. The JDK's built-in HTTP server
+   * would fail this test, because it stops keeping connections alive once 200 are idle.
    */
   @Test
   void keepsManyIdleConnectionsOpen() throws Exception {
@@ -162,7 +162,8 @@ class HttpServerTest {
     assertNull(status.get("lag_entries"), "an unknown value must be absent, not zero");
     assertEquals(
         NodeStatus.getDescriptor().getFields().stream()
-            // The other optional fields are absent while their values are unknown.
+            // Skip optional fields other than lag_ms, because the response omits them while their
+            // values are unknown.
             .filter(field -> !field.hasPresence() || field.getName().equals("lag_ms"))
             .count(),
         status.size());
@@ -216,8 +217,8 @@ class HttpServerTest {
   }
 
   /**
-   * The spinning virtual threads occupy their carriers, as native code does when it blocks on a
-   * disk.
+   * Health probes must succeed even if no virtual thread can run. The test occupies all carrier
+   * threads with busy loops, which simulates native code that is blocked on a slow disk.
    */
   @Test
   void servesProbesWhileVirtualThreadsOccupyAllCarriers() throws Exception {

@@ -175,7 +175,10 @@ class KeyRoutesTest {
     assertEquals(List.of(), keys.writes);
   }
 
-  /** A status code must not imply that a write had no effect unless that is certain. */
+  /**
+   * An HTTP status code must not imply that a write had no effect unless the server is certain
+   * that the write was not applied.
+   */
   @Test
   void errorsReportTheOutcomeOfTheWrite() throws Exception {
     keys.failure = RequestException.leadershipLost("the leader changed");

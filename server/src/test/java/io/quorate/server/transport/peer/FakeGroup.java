@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/** A fake of one node's view of consensus, whose leadership and membership are set by the test. */
+/**
+ * A fake {@link Consensus} for one node. The test sets the current leader and the cluster
+ * membership.
+ */
 public final class FakeGroup implements Consensus {
   public static final String GROUP = "7b1f4a9e-0f7c-4a55-9d0e-1f3f4a5b6c7d";
   public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(200);

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the clients that call other nodes by address against a real gRPC server. */
+/**
+ * Tests the node-to-node gRPC clients, such as the one for the Hello RPC, against a real gRPC
+ * server.
+ */
 class GrpcHelloClientTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -272,7 +272,7 @@ class PeerConnectionManagerTest {
     for (Thread sender : senders) {
       sender.join();
     }
-    send(TERM).join(); // ordered after all the writes
+    send(TERM).join();
     server.writes.forEach(write -> write.complete(WriteReply.getDefaultInstance()));
     responses.forEach(CompletableFuture::join);
     assertEquals(4 * perThread, server.writes.size());
@@ -322,7 +322,7 @@ class PeerConnectionManagerTest {
   void reconnectsWithin300MsOfAServerRestart() {
     send(TERM).join();
     server.stop();
-    // Keep failing until the backoff has reached its maximum.
+    // Keep sending requests that fail until the reconnect backoff has reached its maximum.
     AtomicInteger failed = new AtomicInteger();
     await()
         .pollInterval(Duration.ofMillis(20))

@@ -20,7 +20,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the group ID and protocol version in peer frames by sending handcrafted frames. */
+/**
+ * Sends handcrafted node-to-node messages to test that the receiver validates their Raft group ID
+ * and protocol version.
+ */
 class PeerFramesTest {
   private static final PeerFrameIdentity OWN_GROUP = PeerFrameIdentity.of(FakeGroup.GROUP);
   private static final PeerFrameIdentity OTHER_GROUP =

@@ -57,7 +57,8 @@ public final class TestPeerServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server that passes leader-loss reports and leadership intents to the given callbacks.
+   * Starts a server that invokes the given callbacks when a peer reports that it has lost the
+   * leader, or announces that it intends to become the leader.
    */
   public TestPeerServer(
       FakeGroup group,
@@ -157,7 +158,10 @@ public final class TestPeerServer implements AutoCloseable {
     }
   }
 
-  /** Restarts the server on the same port, with a new incarnation ID. */
+  /**
+   * Restarts the server on the same port. The server gets a new random incarnation ID, which lets
+   * peers detect the restart.
+   */
   public void restart() {
     server = start(port);
   }

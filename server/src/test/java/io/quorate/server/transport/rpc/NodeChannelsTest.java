@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 
 class NodeChannelsTest {
   /**
-   * Without a fresh connection attempt, a member that has just restarted would appear unreachable,
-   * and a promotion would be rejected.
+   * After a failed connection attempt, gRPC fails calls without reconnecting first. Unless {@code
+   * redial} forces a new attempt, a node that has just restarted appears unreachable, which can
+   * cause the promotion of a new primary to be rejected.
    */
   @Test
   void theFirstCallAfterRedialReachesARestartedNode() throws Exception {
@@ -32,7 +33,8 @@ class NodeChannelsTest {
       String address = "127.0.0.1:" + port;
       node.shutdownNow().awaitTermination();
       assertEquals(Status.Code.UNAVAILABLE, call(channels.to(address)));
-      // gRPC fails the call before it updates the channel's state.
+      // Wait for the channel's state to change, because gRPC fails the call before it updates that
+      // state.
       var channel = (ManagedChannel) channels.to(address);
       await().until(() -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
 

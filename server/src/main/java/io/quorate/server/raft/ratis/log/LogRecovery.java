@@ -82,10 +82,12 @@ public final class LogRecovery {
   }
 
   /**
-   * Lifts the voting restriction from earlier log damage ({@link VoteRestriction}) if the log has
-   * caught up, and raises the stored term if the log or that restriction requires it. Must run
-   * after any pending epoch change has completed, because the stored term indicates whether one is
-   * pending.
+   * Repairs the Raft metadata after the log segments have been repaired. If the node has recovered
+   * the entries that it lost to earlier corruption, its {@link VoteRestriction} is lifted. The
+   * stored term is raised if the log or a remaining restriction requires a higher one.
+   *
+   * <p>Call this method only after any interrupted promotion has been completed on disk, because
+   * the stored term is used to detect such a promotion.
    *
    * @param end the last entry in the log or the last applied entry, whichever is later
    */
@@ -98,9 +100,9 @@ public final class LogRecovery {
       VoteRestriction.remove(current);
     } else if (floor.isPresent()
         && floor.get().requiredIn(group).index() == VoteRestriction.UNKNOWN_INDEX) {
-      // The former end of the damaged log is unknown, so only an entry of a later term proves that
-      // the log has caught up. Raising the term makes the leader step down, which starts a new
-      // term.
+      // It is unknown where the log ended before it was damaged, so only an entry of a later term
+      // proves that no entry is missing anymore. Raising the stored term forces the leader to step
+      // down, which starts such a term.
       term = Math.max(term, floor.get().position().term() + 1);
     }
     if (term > log.term()) {
@@ -112,7 +114,10 @@ public final class LogRecovery {
     }
   }
 
-  /** Redoes the rename of any segment that was rolled just before a power failure. */
+  /**
+   * Renames any full log segment that still has the file name of an open segment, because a power
+   * failure undid the rename.
+   */
   private void closeRolledSegments() throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(current);
     for (int i = 0; i + 1 < segments.size(); i++) {
@@ -144,8 +149,8 @@ public final class LogRecovery {
       List<LogSegmentFile> segments, int damaged, LogDamagedException damage, long applied)
       throws IOException {
     long term = RaftMeta.read(current).term();
-    // If the state machine has applied everything up to the gap or the end of the damaged segment,
-    // the log can start after that point, as if it had been purged.
+    // If the state machine has already applied all the missing or damaged entries, they are not
+    // needed. The log can then start after them, as if they had been purged.
     for (int first = Math.max(1, damaged);
         first <= damaged + 1 && first < segments.size();
         first++) {

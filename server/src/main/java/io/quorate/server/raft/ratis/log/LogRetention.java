@@ -20,9 +20,10 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
   private static final long MIN_KEEP_BYTES = 32L << 20;
 
   /**
-   * Returns the policy for a full disk, which immediately purges entries that every member has.
-   * Entries that a member lacks are retained, because a member with a full disk would have no room
-   * for a checkpoint either.
+   * Returns the retention policy for when the disk is full, which immediately purges the entries
+   * that every member has stored. Entries that some member still needs are retained. Purging them
+   * would force that member to download a snapshot, for which it has no room if its disk is also
+   * full.
    */
   public LogRetention forFullDisk() {
     return new LogRetention(keepBytes, 0, keepTime);
@@ -72,8 +73,8 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
       if (end >= durableIndex || !exceedsRetention) {
         break;
       }
-      // Ratis needs the previous entry in its log to send an append, so purging through a member's
-      // last entry would force that member to install a checkpoint.
+      // Do not purge the last entry that the slowest member has. Ratis needs that entry to send
+      // the following ones, so without it the member would have to install a snapshot.
       if (end != minMatchIndex) {
         purge = end;
       }

@@ -108,9 +108,9 @@ final class LogSegmentScan {
   }
 
   /**
-   * Returns the highest position that a possibly damaged segment may have contained. The index is
-   * {@link VoteRestriction#UNKNOWN_INDEX} if an open segment ends in an unknown number of damaged
-   * records.
+   * Returns an upper bound on the term and index of the entries that a log segment contained
+   * before any damage. The index is {@link VoteRestriction#UNKNOWN_INDEX} if the segment was still
+   * open for writing and ends in an unknown number of damaged records.
    *
    * @param currentTerm the term in {@code raft-meta}, which is assumed if no record can be read
    */
@@ -209,7 +209,10 @@ final class LogSegmentScan {
     }
   }
 
-  /** Throws unless the data from this offset onward looks like a write that was never fsynced. */
+  /**
+   * Checks that the data from this offset onward looks like a torn write, which was never fsynced.
+   * Throws an exception if it looks like corruption instead.
+   */
   private void checkTorn(int offset) throws LogDamagedException {
     for (int later = offset + 1; later < bytes.limit(); later++) {
       if (isRecordAfter(later)) {

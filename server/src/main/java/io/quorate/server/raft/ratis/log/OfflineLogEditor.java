@@ -65,8 +65,8 @@ public final class OfflineLogEditor {
   }
 
   /**
-   * Returns the latest Raft configuration: the last one in the log after the committed one, or else
-   * the committed one.
+   * Returns the latest Raft configuration. This is the last configuration entry in the log if that
+   * is newer than the committed configuration, and the committed configuration otherwise.
    */
   public static Optional<RaftConfigurationProto> configuration(Path current) throws IOException {
     AtomicReference<LogEntryProto> last = new AtomicReference<>();
@@ -140,7 +140,9 @@ public final class OfflineLogEditor {
       if (start.isEmpty() && segment.end().orElse(-1) <= end.index()) {
         break; // Earlier segments have nothing above the position either.
       }
-      // An open segment's name has no end index, so a crash between these two steps is harmless.
+      // Truncating a closed segment takes two steps: rename it to an open segment, then shorten
+      // it. A crash in between is harmless, because an open segment's name does not include an end
+      // index.
       Path open = segment.reopen();
       DurableFiles.truncate(open, start.orElse(segment.sizeBytes()));
     }

@@ -55,8 +55,8 @@ record RaftMeta(long term, String votedFor) {
   }
 
   /**
-   * Durably sets the term. The node may already have voted in that term, so the file is written
-   * such that it grants no further vote in it.
+   * Durably sets the Raft term. The node may already have voted in that term, so the file is
+   * written in a way that prevents the node from voting in that term again.
    */
   static void setTerm(Path current, long term) throws IOException {
     String content = "term=" + term + "\nvotedFor=unknown\n";

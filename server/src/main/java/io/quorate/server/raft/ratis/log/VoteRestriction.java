@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The position that a log may have reached before a damaged part of it was removed.
+ * Restricts the voting of a node that has lost part of its Raft log to corruption.
  *
- * <p>The node may have acknowledged entries up to the floor. Until its log reaches the floor again,
- * it does not start elections, and it votes only for candidates whose logs reach the floor. This
- * preserves leader completeness (Raft dissertation, section 3.6.1). The floor is stored in the file
- * {@code vote-floor} next to the log.
+ * <p>The node may have acknowledged entries up to {@code position}. Until its log reaches that
+ * position again, the node does not start elections, and votes only for candidates whose logs
+ * reach that position. This preserves leader completeness (Raft dissertation, section 3.6.1). The
+ * restriction is stored in the file {@code vote-floor} next to the log.
  *
- * @param epoch the epoch in which the damage was found
+ * @param epoch the epoch (the tenure of a primary) in which the damage was found
  * @param position an upper bound for the last entry that the log had
  * @param cause a description of the damage, on one line
  */
@@ -51,8 +51,8 @@ public record VoteRestriction(long epoch, TermIndex position, String cause) {
   }
 
   /**
-   * Durably stores this position as the one that the damaged log must catch up to, unless a higher
-   * position is already stored.
+   * Durably stores this voting restriction, unless the stored one already requires the damaged log
+   * to catch up to a higher position.
    */
   void raise(Path current) throws IOException {
     TermIndex highest =
@@ -70,9 +70,9 @@ public record VoteRestriction(long epoch, TermIndex position, String cause) {
   }
 
   /**
-   * Returns the position that the damaged log must catch up to before the node may vote freely
-   * again. If a new epoch has started since the damage, the promotion has already decided which
-   * entries survive, so nothing beyond that epoch's start is required.
+   * Returns the position that the damaged log must catch up to before the node may vote normally
+   * again. If a new primary has been promoted since the damage, the position is capped at the end
+   * of that primary's log at promotion, because all later entries were discarded anyway.
    */
   public TermIndex requiredIn(GroupSpec group) {
     EpochHistory history = group.lineage();
@@ -83,7 +83,10 @@ public record VoteRestriction(long epoch, TermIndex position, String cause) {
         : position;
   }
 
-  /** Returns whether a log that ends at {@code end} may lack entries that were acknowledged. */
+  /**
+   * Returns whether a log that was repaired after corruption, and now ends at {@code end}, may
+   * still be missing entries that this node had acknowledged.
+   */
   public boolean isAbove(TermIndex end, GroupSpec group) {
     return requiredIn(group).compareTo(end) > 0;
   }

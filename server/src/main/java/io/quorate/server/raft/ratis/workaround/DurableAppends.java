@@ -49,7 +49,10 @@ import org.slf4j.Logger;
  * INCONSISTENCY, which makes the leader resend the entries.
  */
 public final class DurableAppends implements ServerInterceptor {
-  /** The number of unflushed entries up to which Ratis' write queue is definitely far from full. */
+  /**
+   * The maximum number of entries that may be waiting for an fsync while the disk is still
+   * considered to be keeping up. At this level, Ratis' write queue is far from full.
+   */
   private static final int MAX_UNFLUSHED_ENTRIES = 8;
 
   private final FollowerLog log;
@@ -57,24 +60,27 @@ public final class DurableAppends implements ServerInterceptor {
   private final Object appendLock = new Object();
 
   /**
-   * The sequence number of the latest admitted append. Appends with entries are numbered in
-   * admission order.
+   * The sequence number of the last AppendEntries request that was passed to Ratis. Requests that
+   * contain entries are numbered in the order in which they are passed on.
    */
   @GuardedBy("appendLock")
   private long lastSequence;
 
   private final AtomicLong receivedBytes = new AtomicLong();
 
-  /** The sequence number of the latest append that overwrites entries of an older term. */
+  /**
+   * The sequence number of the last AppendEntries request that truncates this follower's log,
+   * because it overwrites entries of an older term.
+   */
   private volatile long lastTruncationSequence;
 
   /**
-   * The sequence number of the latest AppendEntries request for which all log truncations,
-   * including those of earlier requests, are known to be on disk.
+   * The sequence number of an AppendEntries request up to which all log truncations that the
+   * requests caused are known to be on disk.
    */
   private volatile long settledSequence;
 
-  /** The index of the last entry in the most recently admitted append. */
+  /** The index of the last entry in the last AppendEntries request that was passed to Ratis. */
   private volatile long lastIndex;
 
   /**
@@ -110,8 +116,9 @@ public final class DurableAppends implements ServerInterceptor {
             AdmittedAppend admitted = admit(append);
             verifyingCall.track(append.getServerRequest().getCallId(), admitted);
             super.onMessage(message);
-            // Ask the log writer to report when the truncation is on disk. The reply to this
-            // append would show that too, but the reply is lost if the stream breaks.
+            // This request or an earlier one truncates the log, so ask the log writer to report
+            // when the truncation is on disk. Waiting for Ratis' reply instead would be
+            // unreliable, because the reply is lost if the stream breaks.
             if (lastTruncationSequence > settledSequence) {
               log.afterQueuedWrites(() -> settle(admitted.sequence()));
             }
@@ -138,8 +145,9 @@ public final class DurableAppends implements ServerInterceptor {
   }
 
   /**
-   * Runs the task while no append is being processed. Used to start an election on this node, which
-   * must not happen between Ratis' term check and its append of another leader's entries.
+   * Runs the task while no AppendEntries request is being processed. This is used to start an
+   * election safely. Ratis checks a request's term and appends its entries in two steps, and the
+   * term must not change in between.
    */
   public <T> T withAppendsBlocked(Supplier<T> task) {
     synchronized (appendLock) {

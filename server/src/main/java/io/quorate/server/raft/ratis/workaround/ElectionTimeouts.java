@@ -11,9 +11,9 @@ import org.apache.ratis.util.TimeDuration;
  * how long a follower considers a leader valid after hearing from it, which leader leases depend
  * on.
  *
- * <p>In Ratis 3.3.0 the timeouts are fixed for the lifetime of a division, so no leader survives on
- * an overloaded machine (design 022). No upstream issue is known. Tested by {@code
- * ElectionTimeoutsTest}. This class can be removed when Ratis rereads {@code
+ * <p>In Ratis 3.3.0 the timeouts are fixed while a Raft member runs, so on an overloaded machine
+ * every leader is deposed by the next election (design 022). No upstream issue is known. Tested by
+ * {@code ElectionTimeoutsTest}. This class can be removed when Ratis rereads {@code
  * raft.server.rpc.timeout} for each election.
  */
 public final class ElectionTimeouts implements DivisionProperties {

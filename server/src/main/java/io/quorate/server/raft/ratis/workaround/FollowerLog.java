@@ -32,8 +32,9 @@ public interface FollowerLog {
   void afterQueuedWrites(Runnable task);
 
   /**
-   * Returns whether this node is still in the given term. If so, any vote that it casts in a later
-   * term will take into account every entry that was in the log before this call.
+   * Returns whether this node is still in the given Raft term. If so, the entries that are already
+   * in its log are safe to acknowledge, because the node will compare candidates against those
+   * entries when it votes in any later term.
    */
   boolean isInTerm(long term);
 
@@ -76,9 +77,9 @@ public interface FollowerLog {
         if (current == null) {
           return false;
         }
-        // Ratis grants votes and raises its term under this lock. Also check the vote file: Ratis
-        // continues in a term that it failed to persist, and would return to the old term after a
-        // restart.
+        // Ratis grants votes and raises its term under this lock. Also check that the term is on
+        // disk. If Ratis fails to persist a new term, it continues in that term anyway, and would
+        // return to the old term after a restart.
         synchronized (current) {
           return current.getInfo().getCurrentTerm() == term && VoteFile.isCurrent(current);
         }

@@ -20,23 +20,23 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ensures that every full sync terminates. In Ratis 3.3.0 a member that has fetched a checkpoint
- * installs it on the leader's next InstallSnapshot notification, and rejects all entries until
- * then. The member stalls permanently if no such notification succeeds, which happens in three
- * cases:
+ * Prevents a follower from getting stuck while installing a snapshot (a RocksDB checkpoint). In
+ * Ratis 3.3.0, a follower that has downloaded a snapshot installs it on the leader's next
+ * InstallSnapshot notification, and rejects all entries until then. The follower stalls
+ * permanently if no such notification succeeds, which happens in three cases:
  *
  * <ul>
- *   <li>A later leader still has the entries and sends no notification. This class discards the
- *       checkpoint.
- *   <li>A later leader's log starts earlier, and its notification fails an assertion. This class
- *       rewrites it to match the first notification.
- *   <li>The member's rejections report the end of its log. If that is a former leader's uncommitted
- *       tail, the leader reverts to sending entries. This class reports the end of the committed
- *       entries instead.
+ * <li>A new leader still has the entries and sends no notification. This class then discards the
+ * snapshot.
+ * <li>A new leader's log starts earlier, so its notification fails an assertion in Ratis. This
+ * class rewrites the notification to match the first one.
+ * <li>The follower's rejections report the end of its log. If the log ends in a former leader's
+ * uncommitted entries, the leader goes back to sending entries. This class reports the last
+ * committed entry instead.
  * </ul>
  *
- * <p>A member cannot install the checkpoint on its own, because only the notification carries the
- * membership changes that the checkpoint skips.
+ * <p>A follower cannot install the snapshot on its own, because only the notification carries the
+ * membership changes that the snapshot covers.
  *
  * <p>No upstream issue is known. Tested by {@code PendingCheckpointTest}.
  */
@@ -64,8 +64,8 @@ public final class PendingCheckpoint implements ServerInterceptor {
   /**
    * References to the private fields in which Ratis tracks a snapshot installation.
    *
-   * @param first the index from the leader's first notification
-   * @param fetched the last position in the checkpoint, once it has been fetched
+   * @param first the log index in the leader's first InstallSnapshot notification
+   * @param fetched the last log position that the snapshot covers, once it has been downloaded
    */
   private record Installation(
       RaftServer.Division division, AtomicLong first, AtomicReference<TermIndex> fetched) {
@@ -80,7 +80,7 @@ public final class PendingCheckpoint implements ServerInterceptor {
     }
   }
 
-  /** Returns whether a checkpoint is being fetched or is waiting to be installed. */
+  /** Returns whether a snapshot is being downloaded or is waiting to be installed. */
   public boolean exists() {
     return pending() != null;
   }
@@ -125,8 +125,8 @@ public final class PendingCheckpoint implements ServerInterceptor {
   }
 
   /**
-   * Discards a fetched checkpoint when the current leader sends entries, because a leader that
-   * wants the checkpoint installed would not send any.
+   * Discards a downloaded snapshot if the current leader sends log entries. A leader that sends
+   * entries will not ask this follower to install the snapshot.
    */
   private void discardIfSuperseded(AppendEntriesRequestProto request) {
     Installation pending = pending();
@@ -139,7 +139,8 @@ public final class PendingCheckpoint implements ServerInterceptor {
       return;
     }
     try {
-      // Delete the checkpoint before clearing Ratis' state, which lets a new download start.
+      // Delete the downloaded snapshot before clearing Ratis' installation state, because a new
+      // download can start as soon as that state is cleared.
       discard.accept(end);
     } finally {
       synchronized (pending.division()) {

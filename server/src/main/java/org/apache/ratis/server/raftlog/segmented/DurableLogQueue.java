@@ -32,7 +32,10 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
   private final Path directory;
 
-  /** Whether a change to the directory has failed. The writer then fails all later tasks. */
+  /**
+   * Whether a change to the files in the log directory has failed. If so, the log writer fails all
+   * later tasks.
+   */
   private boolean failed;
 
   private DurableLogQueue(DataBlockingQueue<Task> queue, Path directory) {
@@ -50,8 +53,9 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     Object writer = PrivateFieldAccessor.of(log, "fileLogWorker");
     PrivateFieldAccessor.<DataBlockingQueue<Task>>replace(
         writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
-    // The writer thread may already be waiting on the original queue, and would run the next task
-    // without the added fsyncs. Enqueue a no-op to be that task.
+    // The log writer thread may already be waiting on the original queue, so its next task would
+    // bypass this wrapper and miss the added fsyncs. Enqueue a no-op task, so that no real write
+    // is affected.
     LogBarrier.offer((DataQueue<?>) PrivateFieldAccessor.of(writer, "queue"), () -> {});
   }
 
@@ -157,9 +161,9 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     }
 
     /**
-     * Returns the highest possible index for every task except a purge, so that the writer never
-     * ignores the task's failure. Ratis ignores the failure of a task whose index is below the last
-     * one written, which is harmless only for a purge.
+     * Returns the maximum index, so that Ratis never ignores a failure of this log writer task.
+     * Ratis ignores the failure of any task whose index is below the last index written. That is
+     * harmless only for a purge, so a purge task keeps its real index.
      */
     @Override
     long getEndIndex() {

@@ -25,7 +25,8 @@ public final class LogBytes {
       return OptionalLong.empty();
     }
     long bytes = segment.getTotalFileSize() - first.getOffset();
-    // Stop at the open segment, because Ratis returns it for every later index.
+    // Stop iterating at the segment that is open for writing. Ratis returns that segment for every
+    // later index, so the loop would otherwise never end.
     while (segment != null && !segment.isOpen()) {
       segment = segments.getSegment(segment.getEndIndex() + 1);
       bytes += segment == null ? 0 : segment.getTotalFileSize();

@@ -241,7 +241,8 @@ class LogVerifierTest {
 
   @Test
   void recoveryFinishesAnInterruptedTruncation() throws Exception {
-    // Ratis deletes the closed segments before the open one, and renames the shortened one last.
+    // Simulate an interrupted truncation. Ratis deletes the closed segments first, then the open
+    // segment, and finally renames the segment that it shortened.
     LogSegmentFile first = closed().getFirst();
     TruncationMarker.begin(log, 2);
     for (LogSegmentFile later : closed().subList(1, closed().size())) {
@@ -306,9 +307,9 @@ class LogVerifierTest {
   }
 
   /**
-   * After any damage, recovery must either keep the whole log or record a vote floor at or beyond
-   * the log's original end. The vote floor restricts the node's voting until its log has reached
-   * that position again.
+   * After any damage, recovery must either keep the whole log or record a position at or beyond
+   * the log's original end. The node's voting is restricted until its log reaches that position
+   * again.
    */
   @Test
   void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {

@@ -112,8 +112,8 @@ class DurableAppendsTest {
     connection.sendAppend(1, TERM, 5, 6);
     log.truncateTo(5);
     log.add(TERM, 5, 6);
-    // The same request arrives on another connection while the flushed index still refers to the
-    // old entries.
+    // The leader resends the request on another connection before the follower has fsynced it. The
+    // follower's flushed index still refers to the old entries that the request overwrites.
     Connection other = new Connection();
     other.sendAppend(1, TERM, 5, 6);
     other.success(1, 6);

@@ -43,8 +43,8 @@ class ElectionTimeoutsTest {
   }
 
   /**
-   * Reads the bounds in the same order as Ratis, which permanently stops starting elections if the
-   * maximum is below the minimum.
+   * Reads the minimum and then the maximum election timeout, as Ratis does. If the maximum were
+   * below the minimum, Ratis would permanently stop starting elections.
    */
   @Test
   void keepsTheMaximumAboveTheMinimumWhileShrinking() {
