@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Follows the replication guide of Needle, a vector database, step by step with Quorate's Java
- * API. The section comments are the guide's headings. The script needle.sh runs this class.
+ * Follows the replication guide of Needle, a vector database, step by step with Quorate's Java API.
+ * The section comments are the guide's headings. The script needle.sh runs this class.
  */
 class Needle {
   static void main() throws Exception {

@@ -11,8 +11,8 @@ public final class Await {
   private Await() {}
 
   /**
-   * A check that is polled repeatedly. If the check throws, the awaited condition is treated as
-   * not yet true. The last such exception becomes the cause of the timeout error.
+   * A check that is polled repeatedly. If the check throws, the awaited condition is treated as not
+   * yet true. The last such exception becomes the cause of the timeout error.
    */
   @FunctionalInterface
   public interface Probe<T> {

@@ -17,7 +17,7 @@ public final class OperatorSessionRunner {
 
   /** Exits with status 1 if a session failed, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) {
-    var options = LabArguments.parse(arguments, OPTIONS);
+    var options = ScriptOptionParser.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(TestSeed.value())));
     var sessions = Integer.parseInt(options.getOrDefault("--sessions", "40"));
     var length = Integer.parseInt(options.getOrDefault("--length", "8"));

@@ -69,7 +69,7 @@ public final class SoakRunner {
       System.out.println("Options, each of which requires a value: " + String.join(", ", OPTIONS));
       return;
     }
-    System.exit(new SoakRunner(LabArguments.parse(arguments, OPTIONS)).run() ? 0 : 1);
+    System.exit(new SoakRunner(ScriptOptionParser.parse(arguments, OPTIONS)).run() ? 0 : 1);
   }
 
   private boolean run() throws Exception {

@@ -1,8 +1,8 @@
 package io.quorate.chaos;
 
 /**
- * Selects the size of a test, such as its number of iterations. Tests are small by default, and
- * run at full scale with {@code -Dquorate.full=true}.
+ * Selects the size of a test, such as its number of iterations. Tests are small by default, and run
+ * at full scale with {@code -Dquorate.full=true}.
  */
 public final class TestScale {
   private static final boolean FULL = Boolean.getBoolean("quorate.full");

@@ -33,8 +33,8 @@ import java.util.stream.IntStream;
  *
  * <p>The test pauses both replicas, lets the primary run briefly, and then kills the primary
  * permanently. Meanwhile, clients write, read at every consistency level, and send conditional
- * writes that fail. Every write that a client observed in any of these ways must be in the log of
- * a replica. In async mode, many such writes are lost.
+ * writes that fail. Every write that a client observed in any of these ways must be in the log of a
+ * replica. In async mode, many such writes are lost.
  */
 public final class VisibleWriteLossCheck {
   private static final List<String> OPTIONS = List.of("--rounds", "--seed", "--mode");
@@ -243,7 +243,7 @@ public final class VisibleWriteLossCheck {
 
   /** Exits with status 1 if an observed write was lost, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) throws Exception {
-    var options = LabArguments.parse(arguments, OPTIONS);
+    var options = ScriptOptionParser.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(TestSeed.value())));
     var rounds = Integer.parseInt(options.getOrDefault("--rounds", "100"));
     var failedRounds = 0;

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that the cluster detects tampered data under write load. The test stops a node and changes
- * a key on a replica, a byte in a replica's file, or a key on the leader. In each case the
- * affected node must halt, and copying the data from a healthy node must repair it.
+ * a key on a replica, a byte in a replica's file, or a key on the leader. In each case the affected
+ * node must halt, and copying the data from a healthy node must repair it.
  */
 class ConsistencyCheckIT {
   private static final String KEY = "tampered";

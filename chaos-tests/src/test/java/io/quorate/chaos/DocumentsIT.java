@@ -160,8 +160,8 @@ class DocumentsIT {
   }
 
   /**
-   * A wiped node must receive the search indexes together with the snapshot, because rebuilding
-   * the indexes would take minutes for a large collection.
+   * A wiped node must receive the search indexes together with the snapshot, because rebuilding the
+   * indexes would take minutes for a large collection.
    */
   @Test
   void wipedNodeReceivesIndexesInsteadOfRebuildingThem() throws Exception {
@@ -459,8 +459,8 @@ class DocumentsIT {
   }
 
   /**
-   * Checks that all nodes rank search results identically, even though each node's Lucene index
-   * has different segments and retains different deleted documents.
+   * Checks that all nodes rank search results identically, even though each node's Lucene index has
+   * different segments and retains different deleted documents.
    */
   private static void assertEqualRanks(Cluster cluster, SplittableRandom random) {
     var clients = new ArrayList<QuorateClient>();

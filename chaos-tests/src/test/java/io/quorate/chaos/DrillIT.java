@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests {@code quorate drill}, the command that rehearses failures, against a local cluster of
- * real processes. The tests are ordered because they share one cluster and change its timeouts
- * partway through. Starting a second cluster would take longer than the drills themselves.
+ * Tests {@code quorate drill}, the command that rehearses failures, against a local cluster of real
+ * processes. The tests are ordered because they share one cluster and change its timeouts partway
+ * through. Starting a second cluster would take longer than the drills themselves.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag(Tier.CONSENSUS)

@@ -11,8 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the cluster status correctly predicts which node will be elected when the leader
- * dies.
+ * Tests that the cluster status correctly predicts which node will be elected when the leader dies.
  */
 @Tag(Tier.CONSENSUS)
 class ElectionPriorityIT {

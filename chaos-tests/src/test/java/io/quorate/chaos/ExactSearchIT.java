@@ -50,8 +50,8 @@ class ExactSearchIT {
   private static final int K = 10;
 
   /**
-   * The pause between writes. Writing less often keeps exact searches fast, because a search has
-   * to skip every overwritten version of a document until RocksDB compacts it away.
+   * The pause between writes. Writing less often keeps exact searches fast, because a search has to
+   * skip every overwritten version of a document until RocksDB compacts it away.
    */
   private static final Duration BETWEEN_WRITES = Duration.ofMillis(TestScale.of(50, 1_000));
 

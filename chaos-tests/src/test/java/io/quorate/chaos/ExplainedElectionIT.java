@@ -36,8 +36,8 @@ class ExplainedElectionIT {
   private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.REQUESTED);
 
   /**
-   * How long to wait for the former leader to rejoin and report why it lost leadership. The
-   * cluster adds that report to its stored record of the election.
+   * How long to wait for the former leader to rejoin and report why it lost leadership. The cluster
+   * adds that report to its stored record of the election.
    */
   private static final Duration AMENDMENT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -217,8 +217,8 @@ class ExplainedElectionIT {
 
   /**
    * Waits until the former leader has rejoined and added the reason why it lost leadership to the
-   * cluster's election history. No such update is expected if the leader was killed or was asked
-   * to transfer leadership.
+   * cluster's election history. No such update is expected if the leader was killed or was asked to
+   * transfer leadership.
    */
   private static void awaitAmendment(Cluster cluster, long afterTerm) {
     try {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
-import io.quorate.chaos.fault.SmallDisk;
+import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.DiskFullException;
@@ -44,7 +44,7 @@ class FullDiskIT {
   @Test
   void leaderWithAFullDiskIsReplacedAndRecoversWithoutARestart() throws Exception {
     Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
-    var disks = new HashMap<ClusterNode, SmallDisk>();
+    var disks = new HashMap<ClusterNode, TmpfsDisk>();
     Cluster.named("full-disk")
         .set("disk.ballast_bytes", "4MiB")
         .beforeStart(cluster -> mount(cluster, disks))
@@ -104,19 +104,19 @@ class FullDiskIT {
         cluster::describe);
   }
 
-  private static void mount(Cluster cluster, Map<ClusterNode, SmallDisk> disks) {
+  private static void mount(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks) {
     mount(cluster, disks, MEGABYTES);
   }
 
-  private static void mount(Cluster cluster, Map<ClusterNode, SmallDisk> disks, int megabytes) {
+  private static void mount(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks, int megabytes) {
     for (var node : cluster.nodes()) {
-      var disk = SmallDisk.mount(node.data(), megabytes);
+      var disk = TmpfsDisk.mount(node.data(), megabytes);
       disks.put(node, disk);
       cluster.onClose(disk::close);
     }
   }
 
-  private void fillAndFree(Cluster cluster, Map<ClusterNode, SmallDisk> disks) throws Exception {
+  private void fillAndFree(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks) throws Exception {
     try (var load = BackgroundWriters.start(cluster.client(), 2)) {
       load.awaitAcknowledged(50);
       var full = cluster.leader();

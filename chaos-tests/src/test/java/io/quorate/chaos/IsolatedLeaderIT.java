@@ -13,15 +13,15 @@ import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.NodeStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Partitions the leader from both followers while clients can still reach it. */
 class IsolatedLeaderIT {
   /**
-   * The timeout for calls to the partitioned leader. The timeout is short so that a call that
-   * hangs cannot be mistaken for a prompt rejection.
+   * The timeout for calls to the partitioned leader. The timeout is short so that a call that hangs
+   * cannot be mistaken for a prompt rejection.
    */
   private static final Duration CALL_TIMEOUT = Duration.ofMillis(100);
 
@@ -104,7 +104,7 @@ class IsolatedLeaderIT {
         ELECTION_TIMEOUT.minusNanos(System.nanoTime() - partitionedAt),
         () -> {
           var error =
-              StatusMapper.fromStatus(assertThrows(StatusRuntimeException.class, call::run))
+              GrpcErrorMapper.fromStatus(assertThrows(StatusRuntimeException.class, call::run))
                   .error();
           return error.getOutcome() == Outcome.NOT_APPLIED;
         },

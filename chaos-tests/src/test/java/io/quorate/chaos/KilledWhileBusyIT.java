@@ -57,8 +57,8 @@ class KilledWhileBusyIT {
   }
 
   /**
-   * Returns a fault that kills and restarts a random node. The kill is delayed by a random time,
-   * so that it can occur at any point in the node's periodic flush to disk.
+   * Returns a fault that kills and restarts a random node. The kill is delayed by a random time, so
+   * that it can occur at any point in the node's periodic flush to disk.
    */
   private static Fault killRandomNode(SplittableRandom random) {
     return cluster -> {
@@ -118,8 +118,8 @@ class KilledWhileBusyIT {
 
   /**
    * Waits for the moment at which to interrupt a snapshot transfer, and returns the node to kill.
-   * Successive calls cycle through three cases: the receiver during the transfer, the likely
-   * sender during the transfer, and the sender while it creates the snapshot.
+   * Successive calls cycle through three cases: the receiver during the transfer, the likely sender
+   * during the transfer, and the sender while it creates the snapshot.
    */
   private static ClusterNode awaitKillPoint(
       Cluster cluster, ClusterNode receiver, int transfer, long requestsBefore) {

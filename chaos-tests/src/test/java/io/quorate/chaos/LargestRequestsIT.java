@@ -58,8 +58,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a node with a 256 MiB heap survives the largest allowed request of every kind. The
- * stored data is chosen to make the requests as expensive as possible. Each request is sent once
- * on its own, and then from 64 connections concurrently.
+ * stored data is chosen to make the requests as expensive as possible. Each request is sent once on
+ * its own, and then from 64 connections concurrently.
  */
 @Tag(Tier.STORAGE)
 class LargestRequestsIT {

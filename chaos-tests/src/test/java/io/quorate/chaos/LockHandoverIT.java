@@ -87,9 +87,8 @@ class LockHandoverIT {
   }
 
   /**
-   * Acquires the locks and keeps their leases alive. When the holder learns that a lock's lease
-   * has expired, the current {@link System#nanoTime} is stored under that lock in the returned
-   * map.
+   * Acquires the locks and keeps their leases alive. When the holder learns that a lock's lease has
+   * expired, the current {@link System#nanoTime} is stored under that lock in the returned map.
    */
   private static Map<Bytes, Long> hold(QuorateClient holder, List<Bytes> locks) {
     var notifiedAt = new ConcurrentHashMap<Bytes, Long>();

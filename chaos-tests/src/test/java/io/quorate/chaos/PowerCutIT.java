@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates a power cut on all nodes right after an election, a restart, a log segment rollover,
- * or a promotion. The nodes must restart without operator intervention and must not lose any
+ * Simulates a power cut on all nodes right after an election, a restart, a log segment rollover, or
+ * a promotion. The nodes must restart without operator intervention and must not lose any
  * acknowledged write. {@code -Dquorate.rounds} sets the number of runs for each event.
  */
 @Tag(Tier.STORAGE)

@@ -3,8 +3,8 @@ package io.quorate.chaos;
 import java.util.Optional;
 
 /**
- * Fails a test whose prerequisites, such as root privileges, are missing. Skipping the test
- * instead would let the build pass without that coverage.
+ * Fails a test whose prerequisites, such as root privileges, are missing. Skipping the test instead
+ * would let the build pass without that coverage.
  */
 final class Privileged {
   private Privileged() {}

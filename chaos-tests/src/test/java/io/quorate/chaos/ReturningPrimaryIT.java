@@ -11,7 +11,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.LoopDisk;
-import io.quorate.chaos.fault.SmallDisk;
+import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
 import io.quorate.client.DataLoss;
@@ -268,7 +268,7 @@ class ReturningPrimaryIT {
   @Test
   void rejectsPromotingAReplicaWithAFullDisk() throws Exception {
     Privileged.require("a full disk", FaultInjectionPrivileges.missingForMounts());
-    var disk = new AtomicReference<SmallDisk>();
+    var disk = new AtomicReference<TmpfsDisk>();
     Cluster.named("full-successor")
         .set("disk.ballast_bytes", "4MiB")
         .primary("semi-sync")
@@ -290,8 +290,8 @@ class ReturningPrimaryIT {
             });
   }
 
-  private static void mount(Cluster cluster, AtomicReference<SmallDisk> disk) {
-    disk.set(SmallDisk.mount(cluster.node(3).data(), 160));
+  private static void mount(Cluster cluster, AtomicReference<TmpfsDisk> disk) {
+    disk.set(TmpfsDisk.mount(cluster.node(3).data(), 160));
     cluster.onClose(disk.get()::close);
   }
 

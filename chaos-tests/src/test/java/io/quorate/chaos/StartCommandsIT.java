@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests compatibility with three other products (Nexus, Synap and Vectorizer) by starting a
- * primary and replicas with the commands and files from their guides. Only hosts, ports and the
- * environment variable prefix are changed.
+ * Tests compatibility with three other products (Nexus, Synap and Vectorizer) by starting a primary
+ * and replicas with the commands and files from their guides. Only hosts, ports and the environment
+ * variable prefix are changed.
  */
 class StartCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);

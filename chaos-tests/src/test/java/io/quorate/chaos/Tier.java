@@ -30,8 +30,8 @@ final class Tier {
   static final String STORAGE = "storage";
 
   /**
-   * The tag of tests that run workloads under every nemesis or against injected bugs. They run
-   * with {@code -Pchaos}.
+   * The tag of tests that run workloads under every nemesis or against injected bugs. They run with
+   * {@code -Pchaos}.
    */
   static final String NEMESIS = "nemesis";
 

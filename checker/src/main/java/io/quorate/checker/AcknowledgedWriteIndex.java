@@ -33,8 +33,8 @@ final class AcknowledgedWriteIndex {
   }
 
   /**
-   * Returns a write that the given read missed even though the write was acknowledged before
-   * {@code time}. Returns null if no such write can be proven to exist.
+   * Returns a write that the given read missed even though the write was acknowledged before {@code
+   * time}. Returns null if no such write can be proven to exist.
    */
   @Nullable Operation missedBy(Operation read, long time) {
     var low = 0;

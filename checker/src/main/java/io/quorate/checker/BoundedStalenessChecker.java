@@ -23,7 +23,8 @@ public final class BoundedStalenessChecker implements Checker {
     var report = new CheckResult.Builder(name());
     history
         .byKey()
-        .forEach((key, operations) -> check(key, RegisterOperationFilter.of(operations), report));
+        .forEach(
+            (key, operations) -> check(key, SingleKeyOperationSelector.of(operations), report));
     return report.build();
   }
 

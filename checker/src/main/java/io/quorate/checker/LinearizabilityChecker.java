@@ -56,7 +56,7 @@ public final class LinearizabilityChecker implements Checker {
         .byKey()
         .forEach(
             (key, all) -> {
-              var relevant = RegisterOperationFilter.linearizable(all);
+              var relevant = SingleKeyOperationSelector.linearizable(all);
               report.addChecked(relevant.size());
               if (!relevant.isEmpty()) {
                 check(key, relevant, report);

@@ -24,7 +24,7 @@ public final class LostWriteChecker implements Checker {
         .byKey()
         .forEach(
             (key, operations) ->
-                check(key, RegisterOperationFilter.linearizable(operations), report));
+                check(key, SingleKeyOperationSelector.linearizable(operations), report));
     return report.build();
   }
 

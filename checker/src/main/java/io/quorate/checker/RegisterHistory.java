@@ -50,8 +50,8 @@ final class RegisterHistory {
   final int[] produces;
 
   /**
-   * For each operation, its zero-based position when the acknowledged writes are sorted by
-   * version. The position is {@code NONE} if versions do not constrain the operation's order.
+   * For each operation, its zero-based position when the acknowledged writes are sorted by version.
+   * The position is {@code NONE} if versions do not constrain the operation's order.
    */
   final int[] rank;
 
@@ -163,7 +163,7 @@ final class RegisterHistory {
    *
    * @param orphans the versions that a read returned but that no acknowledged write created
    * @param complete whether every write with an unknown outcome has been matched to one of those
-   * versions
+   *     versions
    */
   private record VersionWriters(
       TreeMap<Version, Operation> byVersion,

@@ -34,7 +34,7 @@ public final class SessionGuaranteeChecker implements Checker {
         .byKey()
         .forEach(
             (key, all) -> {
-              var operations = RegisterOperationFilter.of(all);
+              var operations = SingleKeyOperationSelector.of(all);
               var writers = new WriteOrder(operations);
               bySession(operations).values().forEach(each -> check(key, each, writers, report));
             });
@@ -59,8 +59,8 @@ public final class SessionGuaranteeChecker implements Checker {
             .filter(
                 each ->
                     each.f().equals(OperationKind.READ)
-                        && (RegisterOperationFilter.hasConsistency(each, "session")
-                            || RegisterOperationFilter.hasConsistency(each, "linearizable")))
+                        && (SingleKeyOperationSelector.hasConsistency(each, "session")
+                            || SingleKeyOperationSelector.hasConsistency(each, "linearizable")))
             .sorted(Comparator.comparingLong(Operation::invokedAt))
             .toList();
     session.sort(Comparator.comparingLong(Operation::returnedAt));

@@ -26,9 +26,9 @@ final class BruteForce {
   }
 
   /**
-   * Returns whether the remaining operations can be linearized, starting from a register that
-   * holds {@code value} at {@code version}. If the version is unknown, it may be any version above
-   * {@code floor}.
+   * Returns whether the remaining operations can be linearized, starting from a register that holds
+   * {@code value} at {@code version}. If the version is unknown, it may be any version above {@code
+   * floor}.
    */
   private boolean canLinearize(@Nullable Object value, long version, long floor) {
     var complete = true;

@@ -8,7 +8,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
-import io.quorate.harness.text.ToolName;
+import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
 import io.quorate.server.api.RequestException;
 import java.io.Serial;
@@ -123,7 +123,7 @@ public final class CommandFailure extends RuntimeException {
     var failure = of(e);
     var message =
         "no node responds at %s; run `%s up`, or set --endpoints"
-            .formatted(String.join(", ", endpoints), ToolName.NAME);
+            .formatted(String.join(", ", endpoints), CliCommandName.NAME);
     var causes = e.attempts().isEmpty() ? List.of(failure.message) : e.attempts();
     return new CommandFailure(failure.exitCode, message, failure.details, causes);
   }
@@ -136,7 +136,7 @@ public final class CommandFailure extends RuntimeException {
               .map(
                   id ->
                       "The outcome is unknown. To resolve it, run: "
-                          + ToolName.NAME
+                          + CliCommandName.NAME
                           + " resolve "
                           + id)
               .map(List::of)
@@ -148,8 +148,8 @@ public final class CommandFailure extends RuntimeException {
 
   /**
    * Returns the exit code for a client exception. Exit codes 2, 3 and 5 guarantee that nothing was
-   * applied. They are therefore never returned for a write that may have been applied, whatever
-   * its error code is.
+   * applied. They are therefore never returned for a write that may have been applied, whatever its
+   * error code is.
    */
   private static int exitCode(QuorateException e) {
     return e.outcome() == Outcome.NOT_APPLIED ? exitCode(e.code().name()) : ExitCode.UNKNOWN;

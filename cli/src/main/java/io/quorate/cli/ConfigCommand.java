@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "config",
     description = "Inspects a node's configuration.",
-    subcommands = ConfigCommand.Explain.class)
+    subcommands = ConfigCommand.ConfigExplainCommand.class)
 final class ConfigCommand extends CommandGroup {
 
   @Command(
@@ -23,7 +23,7 @@ final class ConfigCommand extends CommandGroup {
             + " longest outage that the retained log covers."
       },
       footer = {"", "Example:", "  quorate config explain --config quorate.yaml --set preset=wan"})
-  static final class Explain extends Subcommand {
+  static final class ConfigExplainCommand extends Subcommand {
     @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
     private @Nullable Path config;
 

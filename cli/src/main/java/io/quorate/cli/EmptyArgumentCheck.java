@@ -14,8 +14,8 @@ import picocli.CommandLine.RunLast;
 
 /**
  * Rejects empty arguments before a command runs. An empty argument usually comes from an unset
- * shell variable. Without this check, an empty prefix would select all keys, and an empty
- * directory or endpoint would silently select the default.
+ * shell variable. Without this check, an empty prefix would select all keys, and an empty directory
+ * or endpoint would silently select the default.
  */
 public final class EmptyArgumentCheck implements IExecutionStrategy {
   /** Marks an option or parameter for which the empty string is a valid value. */

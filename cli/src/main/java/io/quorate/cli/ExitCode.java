@@ -5,8 +5,8 @@ public final class ExitCode {
   public static final int OK = 0;
 
   /**
-   * The command failed or reported a negative result. Examples are a failed precondition, a
-   * missing key and an internal error.
+   * The command failed or reported a negative result. Examples are a failed precondition, a missing
+   * key and an internal error.
    */
   public static final int FAILED = 1;
 

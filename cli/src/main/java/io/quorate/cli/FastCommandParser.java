@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class FastCommandParser {
   /**
    * Thrown when a command that was created by the fast parser needs a picocli feature. No request
-   * has been sent at that point, so the caller can safely parse the command line again with
-   * picocli and rerun the command.
+   * has been sent at that point, so the caller can safely parse the command line again with picocli
+   * and rerun the command.
    */
   static final class FallbackException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -55,8 +55,8 @@ final class FastCommandParser {
   }
 
   /**
-   * Sets a global option. Returns false if the option is not a global option, was already given,
-   * or has an invalid value.
+   * Sets a global option. Returns false if the option is not a global option, was already given, or
+   * has an invalid value.
    */
   private boolean setOption(String option, String value) {
     if (value.isEmpty()) return false;

@@ -27,7 +27,8 @@ public final class Main {
   public static int runProcess(String... line) {
     // Search the arguments for "server" first, so that other commands skip the slow initialization
     // of the subcommand registry.
-    var server = List.of(line).contains("server") && "server".equals(Subcommands.firstWord(line));
+    var server =
+        List.of(line).contains("server") && "server".equals(SubcommandRegistry.firstWord(line));
     if (!server) QuietLogging.install();
     return run(Terminal.ofProcess(), line);
   }
@@ -64,7 +65,7 @@ public final class Main {
   static CommandLine commandLine(Terminal terminal, String... args) {
     var root = new QuorateCommand(terminal);
     var line = new CommandLine(root);
-    Subcommands.addTo(line, args);
+    SubcommandRegistry.addTo(line, args);
     return IntegerConverters.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // @home is a value, not an argument file

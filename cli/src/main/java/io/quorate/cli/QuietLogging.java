@@ -5,9 +5,9 @@ import java.util.logging.Logger;
 
 /**
  * Disables logging for every command except {@code server}, along with library features that only
- * benefit long-running processes. Commands print their own messages, so connection events logged
- * by gRPC and Netty would only be noise. Initializing a logging framework also takes longer than
- * many commands take to run.
+ * benefit long-running processes. Commands print their own messages, so connection events logged by
+ * gRPC and Netty would only be noise. Initializing a logging framework also takes longer than many
+ * commands take to run.
  */
 final class QuietLogging {
   // java.util.logging holds loggers weakly. This strong reference keeps the logger and its

@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
  * The standard streams and environment variables that a command uses. Tests substitute in-memory
  * streams and their own variables.
  *
- * @param interactiveCheck a check for whether the terminal is interactive, evaluated lazily
- * because it is slow
+ * @param interactiveCheck a check for whether the terminal is interactive, evaluated lazily because
+ *     it is slow
  */
 public record Terminal(
     InputStream in,

@@ -54,8 +54,8 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
   }
 
   /**
-   * Returns a hint such as {@code ; did you mean 'quorate kv put'?} if the unrecognized word is
-   * the name of a nested subcommand, as when the user types {@code quorate put}.
+   * Returns a hint such as {@code ; did you mean 'quorate kv put'?} if the unrecognized word is the
+   * name of a nested subcommand, as when the user types {@code quorate put}.
    */
   private static Optional<String> suggestNested(CommandSpec spec, String word) {
     return spec.subcommands().values().stream()

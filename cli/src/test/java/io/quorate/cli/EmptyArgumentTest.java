@@ -25,8 +25,8 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /** Checks that commands reject empty arguments, which usually come from an unset shell variable. */
 class EmptyArgumentTest {
   /**
-   * The arguments that may safely be empty. Storing an empty value is valid, and an empty prefix
-   * is harmless in commands that only read.
+   * The arguments that may safely be empty. Storing an empty value is valid, and an empty prefix is
+   * harmless in commands that only read.
    */
   private static final Set<String> MAY_BE_EMPTY =
       Set.of("kv put VALUE", "kv scan PREFIX", "kv export --prefix");

@@ -36,7 +36,7 @@ import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
-import io.quorate.status.DerivedStatus;
+import io.quorate.status.ClusterStatusSummarizer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -210,7 +210,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setDataBytes(3 << 19)
               .setVersion("0.1.0"));
     }
-    respond(reply, DerivedStatus.addTo(status).build());
+    respond(reply, ClusterStatusSummarizer.addTo(status).build());
   }
 
   private String replicaState(String node, String unreachable) {

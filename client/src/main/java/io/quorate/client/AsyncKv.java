@@ -291,8 +291,8 @@ public interface AsyncKv {
   CompletableFuture<TransactionResult> transaction(Transaction transaction);
 
   /**
-   * Stores any number of values, in as many transactions as the server's size limits require. This is the
-   * asynchronous form of {@link Kv#putAll(Map)}.
+   * Stores any number of values, in as many transactions as the server's size limits require. This
+   * is the asynchronous form of {@link Kv#putAll(Map)}.
    *
    * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
    * @return a future that completes with the acknowledgment of the last transaction, or an empty
@@ -301,8 +301,8 @@ public interface AsyncKv {
   CompletableFuture<Optional<WriteInfo>> putAll(Map<Bytes, Bytes> entries);
 
   /**
-   * Reads any number of keys, in as many requests as the server's size limits require. This is the asynchronous
-   * form of {@link Kv#getAll(List)}.
+   * Reads any number of keys, in as many requests as the server's size limits require. This is the
+   * asynchronous form of {@link Kv#getAll(List)}.
    *
    * @param keys the keys to read
    * @return a future that completes with the records in the order of the keys, with an empty

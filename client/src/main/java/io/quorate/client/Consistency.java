@@ -134,7 +134,7 @@ public sealed interface Consistency {
         return plain;
       }
     }
-    throw UnknownNames.exception(
+    throw UnknownNameErrors.exception(
         "consistency",
         text,
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", "at-least:TOKEN"));

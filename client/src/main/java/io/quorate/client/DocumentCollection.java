@@ -293,8 +293,8 @@ public interface DocumentCollection {
    *
    * @param ids at most 1,000 document IDs; use {@link #deleteAll} for more
    * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -318,8 +318,8 @@ public interface DocumentCollection {
    *
    * @param ids at most 1,000 document IDs
    * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -336,8 +336,8 @@ public interface DocumentCollection {
    * @throws IllegalArgumentException if empty input makes the filter match every document, as in
    *     {@code Filter.of(Map.of())} or {@code Filter.notIn("id", List.of())}, or if it contains an
    *     empty {@link Filter#hasAll}; nothing was deleted
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */

@@ -83,10 +83,10 @@ public record Election(
       Optional<Duration> detected, Optional<Duration> elected, Optional<Duration> unavailable) {}
 
   /**
-   * Counts the log entries that were in flight during a leader change.
-   * Immutable.
+   * Counts the log entries that were in flight during a leader change. Immutable.
    *
-   * @param inherited the number of entries from earlier terms that the new leader had to commit after its election; empty if they were not counted
+   * @param inherited the number of entries from earlier terms that the new leader had to commit
+   *     after its election; empty if they were not counted
    * @param unknownOutcome the number of entries for which the previous leader reported an unknown
    *     outcome to its callers; empty until the previous leader has sent this count
    */

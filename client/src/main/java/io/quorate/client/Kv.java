@@ -329,8 +329,8 @@ public interface Kv {
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if either bound is empty, which is most likely a mistake; use
    *     {@link #deleteFrom} or {@link #deleteAll} for an unbounded range
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -343,8 +343,8 @@ public interface Kv {
    * @param start the first key of the range, inclusive; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the start key is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -355,8 +355,8 @@ public interface Kv {
    * #deleteRange(Bytes, Bytes)}.
    *
    * @return the number of deleted keys, and the acknowledgment of the final delete request
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -370,8 +370,8 @@ public interface Kv {
    * @param end the end of the range, exclusive; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if either bound is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -386,8 +386,8 @@ public interface Kv {
    * @param prefix the key prefix; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -403,8 +403,8 @@ public interface Kv {
    * @param prefix the key prefix; must not be empty
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is safe to
-   *     retry
+   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
+   *     safe to retry
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -459,8 +459,8 @@ public interface Kv {
   TransactionResult transaction(Transaction transaction);
 
   /**
-   * Stores any number of values, in as many transactions as the server's size limits require. The call is not
-   * atomic, and the timeout applies to each transaction.
+   * Stores any number of values, in as many transactions as the server's size limits require. The
+   * call is not atomic, and the timeout applies to each transaction.
    *
    * @param entries the values by key; a key has 1 to 4,096 bytes, and a value at most 1 MiB
    * @return the acknowledgment of the last transaction, or an empty optional if the map is empty
@@ -472,8 +472,9 @@ public interface Kv {
   Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries);
 
   /**
-   * Reads any number of keys, in as many requests as the server's size limits require. Unlike {@link #multiGet},
-   * this method may read from several snapshots. The timeout applies to each request.
+   * Reads any number of keys, in as many requests as the server's size limits require. Unlike
+   * {@link #multiGet}, this method may read from several snapshots. The timeout applies to each
+   * request.
    *
    * @param keys the keys to read
    * @return the records in the order of the keys, with an empty optional for each missing key

@@ -207,8 +207,8 @@ public record NodeStatus(
    * @param logBytesSent the number of log bytes that the leader has sent to the node since the
    *     leader started; empty if unknown
    * @param logBytesReceived the number of log bytes that the node has appended since it started
-   * @param checkpointBytesReceived the number of snapshot bytes that the node has received since
-   *     it started
+   * @param checkpointBytesReceived the number of snapshot bytes that the node has received since it
+   *     started
    * @param fullSyncs the number of snapshot transfers completed since the node started
    * @param lastCheckpointBytes the size of the last snapshot that the node received; empty if it
    *     has received none since it started

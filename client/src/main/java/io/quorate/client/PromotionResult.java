@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Reports the result or the dry-run plan of a promotion, a replication mode change, a recovery or a restore. Immutable.
+ * Reports the result or the dry-run plan of a promotion, a replication mode change, a recovery or a
+ * restore. Immutable.
  *
  * @param from the name of the previous primary
  * @param to the name of the new primary

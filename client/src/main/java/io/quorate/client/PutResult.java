@@ -36,7 +36,8 @@ public record PutResult(
   /**
    * {@return the key's new version}
    *
-   * @throws IllegalStateException if the value is not known yet because the put was acknowledged before it was committed
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged
+   *     before it was committed
    */
   @Override
   public long version() {
@@ -46,7 +47,8 @@ public record PutResult(
   /**
    * {@return the index of the log entry that created the key}
    *
-   * @throws IllegalStateException if the value is not known yet because the put was acknowledged before it was committed
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged
+   *     before it was committed
    */
   @Override
   public long createIndex() {
@@ -54,8 +56,8 @@ public record PutResult(
   }
 
   /**
-   * Returns the given version or create index, or throws if it is not known yet because the put
-   * was acknowledged before it was committed. Returning 0 instead would be unsafe, because a
+   * Returns the given version or create index, or throws if it is not known yet because the put was
+   * acknowledged before it was committed. Returning 0 instead would be unsafe, because a
    * precondition interprets 0 as "absent" or "unconditional".
    */
   private long requireCommitted(long value, String name) {

@@ -113,7 +113,7 @@ public final class QuorateClientBuilder {
             (name, value) -> {
               var setter = setters.get(name);
               if (setter == null) {
-                throw UnknownNames.exception("option", name, valid);
+                throw UnknownNameErrors.exception("option", name, valid);
               }
               setter.accept(value);
             });

@@ -33,7 +33,7 @@ public enum ReadPreference {
         return preference;
       }
     }
-    throw UnknownNames.exception(
+    throw UnknownNameErrors.exception(
         "preference", text, Arrays.stream(values()).map(ReadPreference::toString).toList());
   }
 

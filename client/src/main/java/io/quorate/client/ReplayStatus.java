@@ -33,9 +33,9 @@ public enum ReplayStatus {
   /** The rolled-back document is not restored, because its collection does not exist. */
   NO_COLLECTION,
   /**
-   * The rolled-back write is not reapplied, because the client cannot verify that doing so is
-   * safe. The record may have been deleted since, or the original writer may already have received
-   * a final outcome. This happens, for example, when the change log no longer reaches back to the
+   * The rolled-back write is not reapplied, because the client cannot verify that doing so is safe.
+   * The record may have been deleted since, or the original writer may already have received a
+   * final outcome. This happens, for example, when the change log no longer reaches back to the
    * rollback.
    */
   UNVERIFIED,

@@ -177,8 +177,8 @@ public interface Replication {
   /**
    * Changes the replication mode of the running cluster, with or without automatic failover.
    *
-   * <p>Writes pause briefly during the change, as they do during a planned promotion. The
-   * mode survives restarts and promotions, and overrides {@code replication.mode} on every node.
+   * <p>Writes pause briefly during the change, as they do during a planned promotion. The mode
+   * survives restarts and promotions, and overrides {@code replication.mode} on every node.
    *
    * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
    * @param syncQuorum the number of replicas that must store each write in sync mode, 1 to 30; 0
@@ -202,7 +202,9 @@ public interface Replication {
   List<Rollback> rollbacks();
 
   /**
-   * Passes each key and document in a set of rolled-back writes to a consumer. A record is skipped if another reachable node has saved a newer rolled-back value for it from the same epoch (the tenure of a primary).
+   * Passes each key and document in a set of rolled-back writes to a consumer. A record is skipped
+   * if another reachable node has saved a newer rolled-back value for it from the same epoch (the
+   * tenure of a primary).
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @param consumer the consumer of the records

@@ -15,7 +15,8 @@ import java.util.OptionalLong;
  *     has been none
  * @param operationsPending the number of operations that the slowest replica has not applied; empty
  *     if no replica's lag is known
- * @param snapshotBytes the size in bytes of the last snapshot that a replica received, taking the maximum over all replicas; empty if there is none
+ * @param snapshotBytes the size in bytes of the last snapshot that a replica received, taking the
+ *     maximum over all replicas; empty if there is none
  * @param logSize the number of operations that the primary retains for disconnected or lagging
  *     replicas; empty if no primary is known
  */

@@ -10,8 +10,8 @@ package io.quorate.client;
  */
 public record ResyncStatus(State state, String message, long bytesReceived, long bytesTotal) {
   /**
-   * Identifies the phase of a resync, which replaces a node's data with a full copy of the
-   * leader's data or of a backup.
+   * Identifies the phase of a resync, which replaces a node's data with a full copy of the leader's
+   * data or of a backup.
    */
   public enum State {
     /** The node has not resynchronized its data since it started. */

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Describes the writes that a member has in its log, but that are not known to be committed. A forced recovery from the loss of a majority commits these writes, although they may never have been acknowledged.
- * Immutable.
+ * Describes the writes that a member has in its log, but that are not known to be committed. A
+ * forced recovery from the loss of a majority commits these writes, although they may never have
+ * been acknowledged. Immutable.
  *
  * @param operations the number of client operations on keys and documents
  * @param targets the first 100 distinct keys, ranges, documents or collections that the writes may

@@ -7,8 +7,8 @@ import java.util.Locale;
  * Specifies the condition that a write must meet before it is acknowledged. Use the constants or
  * {@link #members(int)}. Immutable.
  *
- * <p>If a write is committed but does not meet its write concern before the timeout, the call throws
- * {@link ConcernNotMetException}.
+ * <p>If a write is committed but does not meet its write concern before the timeout, the call
+ * throws {@link ConcernNotMetException}.
  *
  * @param kind the members that must store the write
  * @param members the number of members for {@link Kind#MEMBERS}, and 0 for any other kind
@@ -19,8 +19,8 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /** Selects the members that must store a write before it is acknowledged. */
   public enum Kind {
     /**
-     * Waits for as many members as the cluster's replication mode requires: a majority in
-     * consensus mode, or the configured write quorum in primary-replica mode.
+     * Waits for as many members as the cluster's replication mode requires: a majority in consensus
+     * mode, or the configured write quorum in primary-replica mode.
      */
     DEFAULT,
     /** Waits until a majority has stored the write and the leader has applied it. */
@@ -46,8 +46,7 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   }
 
   /**
-   * Waits for as many members as the cluster's replication mode requires; see {@link
-   * Kind#DEFAULT}.
+   * Waits for as many members as the cluster's replication mode requires; see {@link Kind#DEFAULT}.
    */
   public static final WriteConcern DEFAULT = new WriteConcern(Kind.DEFAULT, 0, false);
 
@@ -116,7 +115,8 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
     var colon = text.indexOf(':');
     var name = (colon < 0 ? text : text.substring(0, colon)).toLowerCase(Locale.ROOT);
     if (colon >= 0 && !text.substring(colon + 1).equalsIgnoreCase("applied")) {
-      throw UnknownNames.exception("concern suffix", text.substring(colon + 1), List.of("applied"));
+      throw UnknownNameErrors.exception(
+          "concern suffix", text.substring(colon + 1), List.of("applied"));
     }
     var concern = parseKind(name);
     return colon < 0 ? concern : concern.withApplied();
@@ -133,7 +133,7 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
       case "all" -> ALL;
       case "local", "primary" -> LOCAL;
       default ->
-          throw UnknownNames.exception(
+          throw UnknownNameErrors.exception(
               "concern",
               name,
               List.of("default", "committed", "local", "primary", "majority", "all", "2"));

@@ -10,7 +10,8 @@ import java.util.List;
  * @param concern the write concern that the write waited for
  * @param acknowledgedBy the names of the nodes known to have stored the write when it was
  *     acknowledged
- * @param duplicate whether an earlier attempt of the same call had already been applied; if so, the server returned the stored result of that attempt
+ * @param duplicate whether an earlier attempt of the same call had already been applied; if so, the
+ *     server returned the stored result of that attempt
  * @param operationId the permanent ID of the write
  * @param node the name of the leader that ordered the write
  */

@@ -157,9 +157,7 @@ final class FakeCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the write requests that the nodes received within client sessions, grouped by node.
-   */
+  /** Returns the write requests that the nodes received within client sessions, grouped by node. */
   Stream<WriteRequest> received() {
     return nodes.stream()
         .flatMap(node -> node.received().stream())
@@ -188,8 +186,7 @@ final class FakeCluster implements AutoCloseable {
   }
 
   /**
-   * Marks the node as lagging or caught up. Only the leader pushes the updated topology to
-   * clients.
+   * Marks the node as lagging or caught up. Only the leader pushes the updated topology to clients.
    */
   void setLagging(FakeNode node, boolean isLagging) {
     if (isLagging) {

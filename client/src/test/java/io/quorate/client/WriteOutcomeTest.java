@@ -55,8 +55,8 @@ class WriteOutcomeTest {
   }
 
   /**
-   * Makes the fake cluster handle the first write request as {@code first} specifies, and all
-   * later write requests as {@code others} specifies.
+   * Makes the fake cluster handle the first write request as {@code first} specifies, and all later
+   * write requests as {@code others} specifies.
    */
   private void script(Reaction first, Reaction others) {
     cluster.script(
@@ -129,8 +129,8 @@ class WriteOutcomeTest {
 
   /**
    * Verifies that a write is reported as not applied if every attempt was rejected. The client
-   * reports an unknown outcome if it times out in the middle of an attempt, so the test repeats
-   * the write until the timeout falls between two attempts.
+   * reports an unknown outcome if it times out in the middle of an attempt, so the test repeats the
+   * write until the timeout falls between two attempts.
    */
   @Test
   void writeRejectedOnEveryAttemptIsNotApplied() {

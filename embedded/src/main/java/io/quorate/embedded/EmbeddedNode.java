@@ -106,8 +106,8 @@ public final class EmbeddedNode implements AutoCloseable {
   }
 
   /**
-   * {@return how far this node is behind the leader} If this node has lost contact with the
-   * leader, the result is a local estimate.
+   * {@return how far this node is behind the leader} If this node has lost contact with the leader,
+   * the result is a local estimate.
    */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();

@@ -167,8 +167,8 @@ class EmbeddedNodeTest {
 
   /**
    * Verifies that when both replicas are down, replacing one of them requires the other to return
-   * or be removed first. Until then, the primary cannot rule out that a replica was promoted in
-   * its place.
+   * or be removed first. Until then, the primary cannot rule out that a replica was promoted in its
+   * place.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

@@ -45,8 +45,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Repeatedly stops the primary under load while it has writes that the next primary lacks. Each
- * promotion reports the lost writes, and the former primary saves them in a rollback file. The
- * test compares both with the acknowledgments that the writers received.
+ * promotion reports the lost writes, and the former primary saves them in a rollback file. The test
+ * compares both with the acknowledgments that the writers received.
  *
  * <p>To stop replication to a replica, the test seals the replica, which makes it stop accepting
  * entries from the primary. Replicas are left in the same state if the node that coordinates a
@@ -86,8 +86,8 @@ class ForcedPromotionTest {
 
   /**
    * Stops a semi-sync primary and its only up-to-date replica, and checks that promoting another
-   * replica reports the lost writes. In every third round, the up-to-date replica keeps running,
-   * so the promotion does not need to be forced.
+   * replica reports the lost writes. In every third round, the up-to-date replica keeps running, so
+   * the promotion does not need to be forced.
    */
   @Test
   void reportsLostWritesAfterASemiSyncPrimaryAndItsInSyncReplicaFail() throws IOException {

@@ -125,9 +125,9 @@ class RestartedPrimaryTest {
 
   /**
    * Retries a call to a restarted primary until the error explains why the primary is not serving.
-   * The error must name the replica that the primary is waiting for, and the command that
-   * overrides the wait. Retries are needed because an attempt that reaches its deadline reports
-   * only a timeout.
+   * The error must name the replica that the primary is waiting for, and the command that overrides
+   * the wait. Retries are needed because an attempt that reaches its deadline reports only a
+   * timeout.
    */
   private static void awaitExplainedFailure(Executable call) {
     soon()

@@ -31,7 +31,7 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.transport.peer.BackupSource;
+import io.quorate.server.transport.peer.BackupSnapshotDownloader;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.ByteArrayInputStream;
@@ -331,7 +331,7 @@ class RollbackSafetyTest {
   private RestorePoint backup(QuorateClient client) throws Exception {
     var repository = directory.resolve("backups").toString();
     var status = client.admin().status();
-    try (var source = new BackupSource()) {
+    try (var source = new BackupSnapshotDownloader()) {
       var backup =
           new BackupJob(BackupStore.open(repository, null, ProgressListener.NONE), source)
               .run(

@@ -173,8 +173,8 @@ class TextSearchTest {
   }
 
   /**
-   * Relevance scores must be computed from the documents that exist at the time of the search,
-   * even if the full-text index has not caught up with recent writes.
+   * Relevance scores must be computed from the documents that exist at the time of the search, even
+   * if the full-text index has not caught up with recent writes.
    */
   @Test
   void searchResultsMatchABruteForceModel() {

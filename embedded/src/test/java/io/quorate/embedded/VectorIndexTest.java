@@ -100,8 +100,8 @@ class VectorIndexTest {
   }
 
   /**
-   * Waits until the vector index has caught up with all writes. This method must not use the
-   * test's random generator, or the later query vectors would depend on how long the wait took.
+   * Waits until the vector index has caught up with all writes. This method must not use the test's
+   * random generator, or the later query vectors would depend on how long the wait took.
    */
   private void awaitIndex() {
     var any = new float[DIMENSION];

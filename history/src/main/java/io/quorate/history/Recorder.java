@@ -159,9 +159,9 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Records the completion of an operation and frees its Jepsen process ID for reuse. The ID is
-   * not reused if the outcome is unknown or the completion could not be queued, because the
-   * history then shows the operation as pending.
+   * Records the completion of an operation and frees its Jepsen process ID for reuse. The ID is not
+   * reused if the outcome is unknown or the completion could not be queued, because the history
+   * then shows the operation as pending.
    */
   void complete(
       long process,

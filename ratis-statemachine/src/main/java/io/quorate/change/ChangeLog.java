@@ -91,8 +91,8 @@ public final class ChangeLog {
   private ChangeLog() {}
 
   /**
-   * Loads the change log for reading only. The list of segments is not loaded, because only
-   * writers need it.
+   * Loads the change log for reading only. The list of segments is not loaded, because only writers
+   * need it.
    */
   static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
@@ -210,9 +210,9 @@ public final class ChangeLog {
   }
 
   /**
-   * Records the keys and documents that the current operation tried to delete, even if they did
-   * not exist. Call this method after recording the operation's other changes. {@link
-   * DeleteTargets} explains why these are recorded.
+   * Records the keys and documents that the current operation tried to delete, even if they did not
+   * exist. Call this method after recording the operation's other changes. {@link DeleteTargets}
+   * explains why these are recorded.
    */
   public void deleteTargets(List<WriteTarget> targets) {
     if (!targets.isEmpty()) {
@@ -276,11 +276,11 @@ public final class ChangeLog {
   }
 
   /**
-   * Prepares the change log for the next Raft entry, and closes the current segment if that
-   * segment has reached its maximum age. Retention removes only whole segments, so appending to an
-   * old segment would keep its changes for too long.
+   * Prepares the change log for the next Raft entry, and closes the current segment if that segment
+   * has reached its maximum age. Retention removes only whole segments, so appending to an old
+   * segment would keep its changes for too long.
    */
-  public void beginEntry(Batch batch, ChangeLimits limits) {
+  public void beginEntry(Batch batch, ChangeLogRetention limits) {
     if (next > openFirst && batch.timeMs() - openFirstMs >= limits.ageMs() / SEGMENTS_PER_LIMIT) {
       closeSegment(batch);
     }
@@ -299,7 +299,7 @@ public final class ChangeLog {
    * Completes a Raft entry: adds its changes to the batch, closes the current segment if it is
    * full, and removes the segments that exceed the retention limits.
    */
-  public void endEntry(Batch batch, ChangeLimits limits) {
+  public void endEntry(Batch batch, ChangeLogRetention limits) {
     if (!entryChanges.isEmpty()) {
       Changes record = Changes.newBuilder().addAllChanges(entryChanges).build();
       batch.append(
@@ -348,7 +348,7 @@ public final class ChangeLog {
     return next;
   }
 
-  private boolean exceedsLimits(Segment oldest, long timeMs, ChangeLimits limits) {
+  private boolean exceedsLimits(Segment oldest, long timeMs, ChangeLogRetention limits) {
     return next - first > limits.operations()
         || bytes > limits.bytes()
         || timeMs - oldest.lastTimeMs > limits.ageMs();

@@ -10,10 +10,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Determines the keys and documents that an operation tried to delete, whether or not they
- * existed. Writes that a failover rolled back can be replayed later. The change log records these
- * delete attempts so that such a replay does not restore a key that a client has deleted in the
- * meantime.
+ * Determines the keys and documents that an operation tried to delete, whether or not they existed.
+ * Writes that a failover rolled back can be replayed later. The change log records these delete
+ * attempts so that such a replay does not restore a key that a client has deleted in the meantime.
  */
 public final class DeleteTargets {
   private DeleteTargets() {}

@@ -48,9 +48,7 @@ public final class TermHistory {
     return new TermHistory(starts);
   }
 
-  /**
-   * Returns the epoch (the tenure of a primary) that a Raft term belongs to. Epochs start at 1.
-   */
+  /** Returns the epoch (the tenure of a primary) that a Raft term belongs to. Epochs start at 1. */
   public static long epochOf(long term) {
     return 1 + term / TERMS_PER_EPOCH;
   }

@@ -53,10 +53,10 @@ public sealed interface Command {
    * Registers the name and addresses of a node.
    *
    * @param id the Raft peer ID
-   * @param intendedRole the intended role: "voter", "learner" or "witness" (a voter that stores
-   * the log but no data)
+   * @param intendedRole the intended role: "voter", "learner" or "witness" (a voter that stores the
+   *     log but no data)
    * @param joining whether the node has been assigned to the cluster but is not yet in the Raft
-   * configuration
+   *     configuration
    */
   record RegisterNode(
       String id,

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * lease ID are 0, and any comparison of the value fails.
  *
  * @param collection the name of a collection if {@code key} is a document ID, or empty if {@code
- * key} is a plain key. Lease and value comparisons are not allowed for documents.
+ *     key} is a plain key. Lease and value comparisons are not allowed for documents.
  * @param number the operand if the target is numeric; 0 or 1 if the target is {@code EXISTS}
  * @param value the operand if the target is {@code VALUE}, or null otherwise
  */

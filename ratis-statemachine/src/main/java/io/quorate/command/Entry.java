@@ -7,13 +7,13 @@ import java.util.List;
  * one write batch.
  *
  * @param version the version of the entry's format and of the semantics of its commands, 1 to
- * {@link #VERSION}
+ *     {@link #VERSION}
  * @param timeMs the cluster time assigned by the leader, which never decreases within a log
  * @param wallMs the leader's wall-clock time, for display only
  * @param commands the commands, at most {@link Limits#ENTRY_COMMANDS}
  * @param tentative whether the leader may acknowledge unconditional puts before the entry is
- * applied. Such puts are never postponed to a later entry, even if this entry exceeds its work
- * limit.
+ *     applied. Such puts are never postponed to a later entry, even if this entry exceeds its work
+ *     limit.
  */
 public record Entry(
     int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative) {
@@ -36,8 +36,8 @@ public record Entry(
   public static final int EXPLICIT_SESSION_IDS = 3;
 
   /**
-   * The first log entry format version that can define the in-sync replica set of a
-   * primary-replica cluster.
+   * The first log entry format version that can define the in-sync replica set of a primary-replica
+   * cluster.
    */
   public static final int REPLICA_SETS = 4;
 
@@ -48,8 +48,8 @@ public record Entry(
   public static final int TEXT_FIELDS = 6;
 
   /**
-   * The first log entry format version that limits the reads and writes that applying one entry
-   * may perform (design record 035).
+   * The first log entry format version that limits the reads and writes that applying one entry may
+   * perform (design record 035).
    */
   public static final int BOUNDED_WORK = 7;
 

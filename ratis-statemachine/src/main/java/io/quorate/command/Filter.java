@@ -179,9 +179,9 @@ public sealed interface Filter {
     }
 
     /**
-     * Returns whether any of a field's values satisfies this range comparison, such as {@code
-     * $gt}. The values are sorted and grouped by type, so only the value nearest to the operand
-     * has to be checked.
+     * Returns whether any of a field's values satisfies this range comparison, such as {@code $gt}.
+     * The values are sorted and grouped by type, so only the value nearest to the operand has to be
+     * checked.
      */
     private boolean anyInRange(List<Value> found) {
       Value bound = values.getFirst();

@@ -10,8 +10,8 @@ public final class Limits {
   public static final int VALUE_BYTES = 1024 * 1024;
 
   /**
-   * The maximum number of commands in a log entry. Server-generated lease and session IDs depend
-   * on this limit: an ID is {@code logIndex * ENTRY_COMMANDS + position}, where position is the
+   * The maximum number of commands in a log entry. Server-generated lease and session IDs depend on
+   * this limit: an ID is {@code logIndex * ENTRY_COMMANDS + position}, where position is the
    * command's position in the entry.
    */
   public static final int ENTRY_COMMANDS = 4096;
@@ -23,8 +23,8 @@ public final class Limits {
   public static final int TRANSACTION_BYTES = 2 * 1024 * 1024;
 
   /**
-   * The maximum number of keys that one command deletes, whether for a range delete or for
-   * removing a lease or session. Larger deletions are split across several commands.
+   * The maximum number of keys that one command deletes, whether for a range delete or for removing
+   * a lease or session. Larger deletions are split across several commands.
    */
   public static final int KEYS_PER_CHUNK = 1000;
 

@@ -76,9 +76,8 @@ public final class OperationCodec {
   }
 
   /**
-   * Returns whether a client's protobuf message can be written to the Raft log as received,
-   * because decoding and re-encoding would not change it. Returns false if the check would be
-   * expensive.
+   * Returns whether a client's protobuf message can be written to the Raft log as received, because
+   * decoding and re-encoding would not change it. Returns false if the check would be expensive.
    *
    * <p>Unknown fields from a newer client must never reach the log, because nodes of different
    * versions would interpret the entry differently.

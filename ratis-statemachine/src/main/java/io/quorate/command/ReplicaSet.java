@@ -78,8 +78,8 @@ public record ReplicaSet(
   }
 
   /**
-   * Returns the number of members that should store each write in the current replication mode.
-   * The actual write quorum may be lower while too few members are available.
+   * Returns the number of members that should store each write in the current replication mode. The
+   * actual write quorum may be lower while too few members are available.
    */
   public int desiredQuorum() {
     return desiredQuorum(mode, syncQuorum, rule);

@@ -15,8 +15,8 @@ public sealed interface Result {
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
 
   /**
-   * The result of a range delete. If keys remain in the range, {@code resume} is the key from
-   * which the next request should continue; otherwise it is empty.
+   * The result of a range delete. If keys remain in the range, {@code resume} is the key from which
+   * the next request should continue; otherwise it is empty.
    */
   record RangeDeleted(int deleted, boolean more, Bytes resume) implements Result {}
 

@@ -20,7 +20,7 @@
  *       permits} clause of {@link io.quorate.command.Command.Operation}. The compiler then reports
  *       the missing cases in {@link io.quorate.command.OperationCodec}, {@link
  *       io.quorate.command.ResultCodec}, the engine's {@code CommandApplier}, and the server's
- *       {@code DiskUsageClassifier} and {@code WriteApi}. {@code CodecTest} fails until it has an
+ *       {@code DiskGrowthClassifier} and {@code WriteApi}. {@code CodecTest} fails until it has an
  *       example of each operation.
  *   <li><b>State.</b> Create the package {@code io.quorate.document}, which writes to a {@code
  *       Batch} and reads from a {@code StateReader}. It must not depend on other features. Effects

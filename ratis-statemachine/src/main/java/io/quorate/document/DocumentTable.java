@@ -14,7 +14,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.DeletedVersions;
+import io.quorate.store.DeletedRecordVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.WorkBudget;
@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A document is created at version 1, and every put increments the version. A document that is
  * deleted and recreated within one entry continues from its old version; see {@link
- * DeletedVersions}.
+ * DeletedRecordVersions}.
  */
 public final class DocumentTable {
   private final Batch batch;
   private final WorkBudget budget;
   private final DocumentChangeListener effects;
-  private final DeletedVersions deletedVersions;
+  private final DeletedRecordVersions deletedVersions;
 
   /** The names of the collections that the current log entry has dropped. */
   private final TreeSet<String> droppedNames = new TreeSet<>();
@@ -50,7 +50,7 @@ public final class DocumentTable {
     this.batch = batch;
     this.budget = batch.budget();
     this.effects = effects;
-    this.deletedVersions = new DeletedVersions(batch);
+    this.deletedVersions = new DeletedRecordVersions(batch);
   }
 
   /**
@@ -172,8 +172,8 @@ public final class DocumentTable {
   }
 
   /**
-   * Writes all documents of a put. If the put is rejected, the caller must roll back the batch.
-   * The operation's work limit is checked only between documents, so a put of a single document is
+   * Writes all documents of a put. If the put is rejected, the caller must roll back the batch. The
+   * operation's work limit is checked only between documents, so a put of a single document is
    * never rejected for exceeding that limit.
    */
   public Result put(DocumentOperation.Put put) {
@@ -213,9 +213,8 @@ public final class DocumentTable {
   }
 
   /**
-   * Checks the put's precondition against each stored document. Returns a rejection if any
-   * document fails it, or null otherwise. The documents are read one at a time to limit memory
-   * use.
+   * Checks the put's precondition against each stored document. Returns a rejection if any document
+   * fails it, or null otherwise. The documents are read one at a time to limit memory use.
    */
   private @Nullable Result checkPrecondition(
       StoredCollection collection, List<String> ids, Precondition precondition) {

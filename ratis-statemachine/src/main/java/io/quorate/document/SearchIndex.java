@@ -40,7 +40,7 @@ public interface SearchIndex {
    * log position.
    *
    * @param changes the change log position of the data, that is, the total number of changes
-   * applied
+   *     applied
    * @return the snapshot, or null if none is usable and the search must compare all vectors
    */
   @Nullable VectorSnapshot vectorIndex(long collection, long changes);

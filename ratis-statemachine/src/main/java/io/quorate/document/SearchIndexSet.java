@@ -12,14 +12,15 @@ public interface SearchIndexSet {
    *
    * @return the index, or null if there is none or it is too far behind
    */
-  @Nullable IndexWithChanges<SearchIndex.VectorSnapshot> vectorIndex(
+  @Nullable IndexWithPendingUpdates<SearchIndex.VectorSnapshot> vectorIndex(
       String collection, long number);
 
   /**
    * Returns the full-text index of a collection. Returns null if the index does not exist or lags
    * too far behind the data.
    */
-  @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(String collection, long number);
+  @Nullable IndexWithPendingUpdates<SearchIndex.TextSnapshot> textIndex(
+      String collection, long number);
 
   /**
    * Returns an empty full-text index, as a fallback for a collection whose index is not built yet.

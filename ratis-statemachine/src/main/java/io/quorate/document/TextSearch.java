@@ -53,7 +53,7 @@ final class TextSearch implements AutoCloseable {
     this.filter = Filter.of(request.getFilter());
     this.isFiltered = request.getFilter().getFieldsCount() > 0;
     this.pause = pause;
-    IndexWithChanges<SearchIndex.TextSnapshot> found =
+    IndexWithPendingUpdates<SearchIndex.TextSnapshot> found =
         indexes.textIndex(collection.options().getName(), collection.number());
     if (found != null) {
       this.index = found.index();

@@ -134,7 +134,7 @@ final class VectorSearch {
    * all vectors instead.
    */
   private boolean searchIndex() {
-    try (IndexWithChanges<SearchIndex.VectorSnapshot> snapshot =
+    try (IndexWithPendingUpdates<SearchIndex.VectorSnapshot> snapshot =
         indexes.vectorIndex(collection.options().getName(), collection.number())) {
       if (snapshot != null) {
         find(snapshot);
@@ -148,7 +148,7 @@ final class VectorSearch {
     return !nearest.isEmpty();
   }
 
-  private void find(IndexWithChanges<SearchIndex.VectorSnapshot> snapshot) {
+  private void find(IndexWithPendingUpdates<SearchIndex.VectorSnapshot> snapshot) {
     List<SearchIndex.Neighbor> neighbors =
         snapshot
             .index()

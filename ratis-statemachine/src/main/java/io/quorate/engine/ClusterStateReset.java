@@ -20,8 +20,8 @@ public final class ClusterStateReset {
   private ClusterStateReset() {}
 
   /**
-   * Returns whether {@link #begin} discards the given database file when it prepares the data for
-   * a new cluster. Such a file does not have to be writable.
+   * Returns whether {@link #begin} discards the given database file when it prepares the data for a
+   * new cluster. Such a file does not have to be writable.
    */
   public static boolean drops(Path file) {
     return RocksStore.isTableOf(ColumnFamily.CHANGE, file);

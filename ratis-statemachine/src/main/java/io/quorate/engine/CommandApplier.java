@@ -1,7 +1,7 @@
 package io.quorate.engine;
 
-import io.quorate.change.ChangeLimits;
 import io.quorate.change.ChangeLog;
+import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.DeleteTargets;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.ReplicatedSettings;
@@ -153,9 +153,8 @@ final class CommandApplier {
 
     /**
      * Returns whether a command may be postponed to a later log entry when this entry reaches its
-     * work limit. Cluster metadata commands are never postponed, because they are cheap. A put
-     * that may already have been acknowledged is not postponed either, because it must take
-     * effect.
+     * work limit. Cluster metadata commands are never postponed, because they are cheap. A put that
+     * may already have been acknowledged is not postponed either, because it must take effect.
      */
     private static boolean isDeferrable(Entry entry, Command command) {
       return switch (command) {
@@ -281,8 +280,8 @@ final class CommandApplier {
       return batch.index() * Limits.ENTRY_COMMANDS + ordinal;
     }
 
-    private ChangeLimits changeLimits() {
-      return new ChangeLimits(
+    private ChangeLogRetention changeLimits() {
+      return new ChangeLogRetention(
           settings.changeLogOperations(), settings.changeLogBytes(), settings.changeLogAgeMs());
     }
 

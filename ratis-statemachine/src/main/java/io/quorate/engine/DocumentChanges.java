@@ -14,8 +14,8 @@ public final class DocumentChanges {
 
   /**
    * Extracts the document updates of the named collection from the change log records. If the
-   * collection was dropped and recreated, the result may include updates from both before and
-   * after the drop.
+   * collection was dropped and recreated, the result may include updates from both before and after
+   * the drop.
    */
   public static List<DocumentUpdate> of(String collection, List<ChangeRecord> changes) {
     var updates = new ArrayList<DocumentUpdate>();

@@ -65,8 +65,8 @@ public final class Engine implements AutoCloseable {
   private final RecordHasher hasher = new RecordHasher(); // only used by the apply thread
 
   /**
-   * The command applier, or null after a failed batch write. In that case its cached state is
-   * ahead of the database, so it must be reloaded. Only written by the apply thread.
+   * The command applier, or null after a failed batch write. In that case its cached state is ahead
+   * of the database, so it must be reloaded. Only written by the apply thread.
    */
   private volatile @Nullable CommandApplier applier;
 

@@ -1,7 +1,7 @@
 package io.quorate.engine;
 
 import io.quorate.change.ChangeRecord;
-import io.quorate.document.IndexWithChanges;
+import io.quorate.document.IndexWithPendingUpdates;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.SearchIndexSet;
@@ -26,13 +26,13 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
   private static final int MAX_PENDING_UPDATES = 10_000;
 
   @Override
-  public @Nullable IndexWithChanges<SearchIndex.VectorSnapshot> vectorIndex(
+  public @Nullable IndexWithPendingUpdates<SearchIndex.VectorSnapshot> vectorIndex(
       String collection, long number) {
     return catchUpOrClose(collection, index.vectorIndex(number, view.operations()));
   }
 
   @Override
-  public @Nullable IndexWithChanges<SearchIndex.TextSnapshot> textIndex(
+  public @Nullable IndexWithPendingUpdates<SearchIndex.TextSnapshot> textIndex(
       String collection, long number) {
     return catchUpOrClose(collection, index.textIndex(number, view.operations()));
   }
@@ -42,9 +42,9 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
     return index.emptyTextIndex();
   }
 
-  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUpOrClose(
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithPendingUpdates<P> catchUpOrClose(
       String collection, @Nullable P snapshot) {
-    IndexWithChanges<P> result = null;
+    IndexWithPendingUpdates<P> result = null;
     try {
       result = snapshot == null ? null : catchUp(snapshot, collection);
       return result;
@@ -55,7 +55,7 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
     }
   }
 
-  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithChanges<P> catchUp(
+  private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithPendingUpdates<P> catchUp(
       P snapshot, String collection) {
     var updates = new ArrayList<>(snapshot.pendingUpdates());
     updates.removeIf(update -> update.change() > view.operations());
@@ -85,6 +85,6 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
         removedVectors.add(update.oldVector());
       }
     }
-    return new IndexWithChanges<>(snapshot, ids, removedVectors);
+    return new IndexWithPendingUpdates<>(snapshot, ids, removedVectors);
   }
 }

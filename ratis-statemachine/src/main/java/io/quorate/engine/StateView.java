@@ -18,7 +18,7 @@ import io.quorate.document.DocumentSearch;
 import io.quorate.document.SearchIndex;
 import io.quorate.kv.KvCache;
 import io.quorate.kv.KvQuery;
-import io.quorate.kv.ScanSlice;
+import io.quorate.kv.RangeScanPage;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.internal.v1.Change;
@@ -146,7 +146,7 @@ public final class StateView implements AutoCloseable {
    *     so a scan always makes progress
    * @param keysOnly whether to return the records with empty values
    */
-  public ScanSlice scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
+  public RangeScanPage scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
   }
 
@@ -195,9 +195,9 @@ public final class StateView implements AutoCloseable {
 
   /**
    * Returns false if the log entry with the given epoch, term and index is known to have been lost
-   * in a leader change. Call this method after {@link #applied} has reached the index. If the
-   * index has not been applied yet, or predates the recorded term history, the result is true
-   * unless the term is known to have ended.
+   * in a leader change. Call this method after {@link #applied} has reached the index. If the index
+   * has not been applied yet, or predates the recorded term history, the result is true unless the
+   * term is known to have ended.
    */
   public boolean onHistory(long epoch, long term, long index) {
     return head.history().mayContain(epoch, term, index, head.applied().index());
@@ -214,8 +214,8 @@ public final class StateView implements AutoCloseable {
 
   /**
    * Reads the change log like {@link #changes}, but decodes only what search indexes need: the
-   * collection, ID and vector hashes of changed documents. Changes that do not affect documents
-   * are returned as empty records.
+   * collection, ID and vector hashes of changed documents. Changes that do not affect documents are
+   * returned as empty records.
    */
   public List<ChangeRecord> changeSummaries(long from, int limit) {
     return ChangeQuery.summaries(reader, from, limit);
@@ -273,8 +273,8 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Returns the sequence number of the oldest record in the change log. If the change log is
-   * empty, returns the number that the next record will get.
+   * Returns the sequence number of the oldest record in the change log. If the change log is empty,
+   * returns the number that the next record will get.
    */
   public long firstChange() {
     return head.firstChange();
@@ -313,8 +313,8 @@ public final class StateView implements AutoCloseable {
    * Translates an internal storage key into the user's key, document, lease or session that it
    * belongs to.
    */
-  public RecordName name(ColumnFamily columnFamily, Bytes key) {
-    return RecordName.of(state, columnFamily, key);
+  public StoredRecordIdentity name(ColumnFamily columnFamily, Bytes key) {
+    return StoredRecordIdentity.of(state, columnFamily, key);
   }
 
   /**

@@ -35,8 +35,8 @@ final class TransactionApplier {
 
   /**
    * Applies a transaction. The range deletes in a transaction remove at most {@link
-   * Limits#KEYS_PER_CHUNK} keys in total, and each reports whether keys remain in its range. If
-   * the transaction is rejected, the caller must roll back the batch.
+   * Limits#KEYS_PER_CHUNK} keys in total, and each reports whether keys remain in its range. If the
+   * transaction is rejected, the caller must roll back the batch.
    */
   static Result apply(
       KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {

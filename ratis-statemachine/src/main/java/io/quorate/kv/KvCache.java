@@ -37,8 +37,8 @@ public final class KvCache {
   private static final int WAYS = 4;
 
   /**
-   * The number of hash slots in which each cache stripe (shard) records the log index of the
-   * latest write. These indexes keep readers from caching stale values.
+   * The number of hash slots in which each cache stripe (shard) records the log index of the latest
+   * write. These indexes keep readers from caching stale values.
    */
   private static final int LAST_WRITE_SLOTS = 64;
 
@@ -180,9 +180,9 @@ public final class KvCache {
   }
 
   /**
-   * The ring buffer and hash index of one cache stripe (shard). Positions in the buffer are
-   * logical offsets that keep increasing when the buffer wraps around. Position 0 marks a free
-   * slot in the index.
+   * The ring buffer and hash index of one cache stripe (shard). Positions in the buffer are logical
+   * offsets that keep increasing when the buffer wraps around. Position 0 marks a free slot in the
+   * index.
    */
   private static final class Ring {
     private final ByteBuffer bytes;

@@ -91,11 +91,11 @@ public final class KvQuery {
    *     always makes progress
    * @param keysOnly whether to return the records with empty values
    */
-  public static ScanSlice scan(
+  public static RangeScanPage scan(
       StateReader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     var slice = new Slice(state, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
     state.scan(ColumnFamily.KV, start, end, slice);
-    return new ScanSlice(slice.records, slice.resume);
+    return new RangeScanPage(slice.records, slice.resume);
   }
 
   private static final class Slice implements StateReader.Visitor {

@@ -7,7 +7,7 @@ import io.quorate.command.Precondition;
 import io.quorate.command.Result;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.DeletedVersions;
+import io.quorate.store.DeletedRecordVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
 import java.util.LinkedHashMap;
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * Applies the key-value writes of one log entry. Used only by the apply thread.
  *
  * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
- * a key that is deleted and recreated within one entry; see {@link DeletedVersions}.
+ * a key that is deleted and recreated within one entry; see {@link DeletedRecordVersions}.
  */
 public final class KvTable {
   private final Batch batch;
   private final KvHeaderCache headers;
   private final KvChangeListener effects;
 
-  private final DeletedVersions deletedVersions;
+  private final DeletedRecordVersions deletedVersions;
 
   /**
    * Creates a table for applying one log entry.
@@ -36,7 +36,7 @@ public final class KvTable {
     this.batch = batch;
     this.headers = headers;
     this.effects = effects;
-    this.deletedVersions = new DeletedVersions(batch);
+    this.deletedVersions = new DeletedRecordVersions(batch);
   }
 
   public Result put(KvOperation.Put put) {

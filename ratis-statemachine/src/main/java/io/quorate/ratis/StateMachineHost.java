@@ -63,8 +63,8 @@ public interface StateMachineHost {
 
   /**
    * Returns the commit index to advertise to other members, given the commit index that Ratis
-   * computed. The result may be lower, so that members do not apply entries before the write
-   * quorum has stored them. Called frequently and from any thread.
+   * computed. The result may be lower, so that members do not apply entries before the write quorum
+   * has stored them. Called frequently and from any thread.
    */
   default long cappedCommitIndex(long commitIndex) {
     return commitIndex;

@@ -99,8 +99,8 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
   }
 
   /**
-   * Creates the in-memory descriptor of a stored record of session results. The caller supplies
-   * the sequence numbers, so the record does not have to be parsed.
+   * Creates the in-memory descriptor of a stored record of session results. The caller supplies the
+   * sequence numbers, so the record does not have to be parsed.
    */
   static ResultRecord of(Bytes key, Bytes stored, List<Long> sequences, Hash128 hash) {
     return new ResultRecord(key, sequences, stored.size() - ACKNOWLEDGED_BYTES, hash);

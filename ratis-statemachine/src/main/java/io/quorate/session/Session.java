@@ -137,8 +137,7 @@ final class Session {
 
   /**
    * Removes the results that the current log entry produced for this session, and returns them
-   * encoded as one record. The caller must store the record and then register it with {@link
-   * #add}.
+   * encoded as one record. The caller must store the record and then register it with {@link #add}.
    */
   Bytes takePending() {
     Bytes record = ResultRecord.encode(acknowledged, pending);
@@ -148,8 +147,8 @@ final class Session {
   }
 
   /**
-   * Removes and returns a record of operation results whose sequence numbers are all at most
-   * {@code sequence}. Returns null if there is no such record.
+   * Removes and returns a record of operation results whose sequence numbers are all at most {@code
+   * sequence}. Returns null if there is no such record.
    */
   @Nullable ResultRecord pollUpTo(long sequence) {
     var first = byLastSequence.firstEntry();

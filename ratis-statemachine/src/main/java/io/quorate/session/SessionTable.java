@@ -90,10 +90,9 @@ public final class SessionTable {
   }
 
   /**
-   * Handles an operation that passed {@link #precheck} but was then postponed to a later log
-   * entry. The precheck has already deleted the results that the client acknowledged. This method
-   * persists the acknowledged sequence number, so that retries of those older operations are still
-   * rejected.
+   * Handles an operation that passed {@link #precheck} but was then postponed to a later log entry.
+   * The precheck has already deleted the results that the client acknowledged. This method persists
+   * the acknowledged sequence number, so that retries of those older operations are still rejected.
    */
   public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
@@ -136,9 +135,9 @@ public final class SessionTable {
   }
 
   /**
-   * Returns how many more puts the session can accept before it reaches its limit on
-   * unacknowledged results. Returns {@link SessionCapacity#NONE} if the session is not cached, is
-   * closed or has expired. Must not be called while a log entry is being applied.
+   * Returns how many more puts the session can accept before it reaches its limit on unacknowledged
+   * results. Returns {@link SessionCapacity#NONE} if the session is not cached, is closed or has
+   * expired. Must not be called while a log entry is being applied.
    */
   public SessionCapacity capacity(long sessionId, long timeMs, SessionLimits limits) {
     Session session = cache.get(sessionId);
@@ -241,8 +240,8 @@ public final class SessionTable {
 
   /**
    * Handles a client's request for the outcome of an earlier operation, such as a write that timed
-   * out. Returns the stored outcome if there is one. Otherwise cancels the operation by recording
-   * a tombstone, so that it can never be applied.
+   * out. Returns the stored outcome if there is one. Otherwise cancels the operation by recording a
+   * tombstone, so that it can never be applied.
    *
    * @param resolveCommand the client's request, which must not ask about itself
    */

@@ -233,8 +233,8 @@ public final class Batch implements StateReader {
   }
 
   /**
-   * Tells the batch the hash that a record had before this log entry. The batch can then update
-   * the state digest (the hash of all data) without reading the old record.
+   * Tells the batch the hash that a record had before this log entry. The batch can then update the
+   * state digest (the hash of all data) without reading the old record.
    */
   public void setBase(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
     slotWithBase(columnFamily, key, hash);

@@ -109,8 +109,8 @@ public final class Keyspace {
   }
 
   /**
-   * Returns whether the key belongs to the stored result of a single session operation, as built
-   * by {@link #sessionResult}.
+   * Returns whether the key belongs to the stored result of a single session operation, as built by
+   * {@link #sessionResult}.
    */
   public static boolean isSessionResult(Bytes key) {
     return key.array()[0] == 'r';

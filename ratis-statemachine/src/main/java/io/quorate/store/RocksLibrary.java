@@ -60,7 +60,7 @@ public final class RocksLibrary {
    * next startup. If both attempts fail, uses the temporary directory.
    *
    * @return the reason for falling back to the temporary directory, or empty if there was no
-   * fallback
+   *     fallback
    */
   public static synchronized Optional<String> loadFrom(Path directory) {
     if (loaded) {

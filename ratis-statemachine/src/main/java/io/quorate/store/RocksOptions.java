@@ -26,10 +26,10 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /**
-   * Options that delay the compaction of a bottommost SST file until one day after its creation.
-   * By default, RocksDB rewrites such a file as soon as no snapshot needs its old versions. That
-   * would happen constantly, because every read opens and closes a snapshot. The Java API has no
-   * setter for this option.
+   * Options that delay the compaction of a bottommost SST file until one day after its creation. By
+   * default, RocksDB rewrites such a file as soon as no snapshot needs its old versions. That would
+   * happen constantly, because every read opens and closes a snapshot. The Java API has no setter
+   * for this option.
    */
   private static final Properties DELAYED_BOTTOMMOST_COMPACTION = new Properties();
 

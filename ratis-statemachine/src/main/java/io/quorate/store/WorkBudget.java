@@ -81,8 +81,8 @@ public final class WorkBudget {
   }
 
   /**
-   * Charges the work budget for the size of an operation's result. The result is kept in memory
-   * and may be stored in both the session and the change log.
+   * Charges the work budget for the size of an operation's result. The result is kept in memory and
+   * may be stored in both the session and the change log.
    */
   public void result(long bytes) {
     used += 2 * bytes * BYTE_WRITTEN;
@@ -113,8 +113,8 @@ public final class WorkBudget {
   }
 
   /**
-   * Returns whether the current operation would reach its work limit by writing the given number
-   * of additional records and bytes.
+   * Returns whether the current operation would reach its work limit by writing the given number of
+   * additional records and bytes.
    */
   public boolean isExhaustedAfter(long records, long bytes) {
     return enforced
@@ -122,8 +122,8 @@ public final class WorkBudget {
   }
 
   /**
-   * Returns whether the log entry has reached its work limit, so that its remaining operations
-   * must be postponed to a later entry.
+   * Returns whether the log entry has reached its work limit, so that its remaining operations must
+   * be postponed to a later entry.
    */
   public boolean isEntryFull() {
     return enforced && used >= ENTRY_UNITS * UNIT;

@@ -55,8 +55,8 @@ final class Model {
 
     /**
      * A session's operation sequence numbers, grouped by the record that stores their results. The
-     * results in a group are discarded together. The map key is the log index, or a negative
-     * number if the record holds a single result.
+     * results in a group are discarded together. The map key is the log index, or a negative number
+     * if the record holds a single result.
      */
     final TreeMap<Long, TreeSet<Long>> resultGroups = new TreeMap<>();
 

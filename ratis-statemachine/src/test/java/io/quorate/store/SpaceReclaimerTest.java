@@ -21,8 +21,8 @@ class SpaceReclaimerTest {
   private static final long TOTAL_BYTES = (long) KEYS * VALUE_BYTES;
 
   /**
-   * The free disk space that compaction may use. It is one third of the data that remains after
-   * the test deletes half of the keys.
+   * The free disk space that compaction may use. It is one third of the data that remains after the
+   * test deletes half of the keys.
    */
   private static final long SPARE_BYTES = TOTAL_BYTES / 6;
 

@@ -1,6 +1,6 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.AlternatingBenchmarkRunner;
 import io.quorate.bench.turns.BenchArguments;
 import io.quorate.bench.turns.BenchmarkCase;
 import java.nio.file.Path;
@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param commit the Git revision to compare with, which the shell script validates
  * @param threshold the percentage by which HEAD may be worse before a benchmark case counts as a
- * regression
+ *     regression
  * @param json the output file for the results of all rounds, or null for none
  */
 record CompareOptions(
     String commit,
     List<BenchmarkCase> rows,
-    AlternatingRunner.Durations durations,
+    AlternatingBenchmarkRunner.Durations durations,
     double threshold,
     @Nullable Path json) {
   private static final List<BenchmarkCase> ROWS =
@@ -58,7 +58,11 @@ record CompareOptions(
       throw new IllegalArgumentException("specify a commit to compare with, such as HEAD~1");
     }
     return new CompareOptions(
-        commit, rows, new AlternatingRunner.Durations(rounds, seconds, warmUp), threshold, json);
+        commit,
+        rows,
+        new AlternatingBenchmarkRunner.Durations(rounds, seconds, warmUp),
+        threshold,
+        json);
   }
 
   /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */

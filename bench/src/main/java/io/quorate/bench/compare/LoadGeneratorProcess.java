@@ -3,10 +3,10 @@ package io.quorate.bench.compare;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.BenchmarkRoundResult;
 import io.quorate.bench.turns.LoadDriver;
 import io.quorate.bench.turns.ProgressLog;
 import io.quorate.bench.turns.QuorateClients;
-import io.quorate.bench.turns.RoundResult;
 import io.quorate.bench.turns.StandardLoad;
 import java.io.EOFException;
 import java.io.IOException;
@@ -34,7 +34,8 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   private record Task(
       BenchmarkCase row, int number, int seconds, List<Long> nodes, List<Long> waiting)
       implements Serializable {
-    @Nullable RoundResult run(List<String> endpoints) throws IOException, InterruptedException {
+    @Nullable BenchmarkRoundResult run(List<String> endpoints)
+        throws IOException, InterruptedException {
       try (var load = new StandardLoad(QuorateClients.open(endpoints, row), row)) {
         if (seconds > 0) return load.measure(number, seconds, processes(nodes), processes(waiting));
         load.fill();
@@ -101,10 +102,10 @@ public final class LoadGeneratorProcess implements AutoCloseable {
       }
 
       @Override
-      public RoundResult measure(
+      public BenchmarkRoundResult measure(
           int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
           throws IOException {
-        return (RoundResult)
+        return (BenchmarkRoundResult)
             requireNonNull(submit(new Task(row, number, seconds, ids(nodes), ids(waiting))));
       }
 

@@ -1,6 +1,6 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.AlternatingBenchmarkRunner;
 import io.quorate.bench.turns.CaseMeasurement;
 import io.quorate.bench.turns.MachineInfo;
 import io.quorate.bench.turns.ProgressLog;
@@ -53,7 +53,9 @@ public final class Main {
 
   private static String property(String name) {
     var value = System.getProperty("compare." + name);
-    if (value == null) throw new IllegalStateException("bench/compare did not set the system property compare." + name);
+    if (value == null)
+      throw new IllegalStateException(
+          "bench/compare did not set the system property compare." + name);
     return value;
   }
 
@@ -77,7 +79,7 @@ public final class Main {
     output.printf(
         "%s%n%s, %s%nHEAD is %s, compared with %s; %s%n%s%n",
         command, machine, began, property("head"), commit.name(), versions, warnings(machine));
-    output.print(ComparisonText.of(comparison));
+    output.print(CommitComparisonTextFormatter.of(comparison));
     write(machine, began, comparison);
     if (comparison.isPartial()) {
       ProgressLog.line("the logs are kept in %s", directory);
@@ -102,14 +104,14 @@ public final class Main {
             .toList();
       }
       var rows = new ArrayList<CaseMeasurement>();
-      var runner = new AlternatingRunner(head, commit, options.durations());
+      var runner = new AlternatingBenchmarkRunner(head, commit, options.durations());
       for (var row : options.rows()) rows.add(runner.measure(row));
       return rows;
     }
   }
 
   private void start(QuorateBuild side, Path directory) throws IOException, InterruptedException {
-    AlternatingRunner.start(side, directory);
+    AlternatingBenchmarkRunner.start(side, directory);
     versions.put(side.name(), side.version());
   }
 
@@ -120,7 +122,8 @@ public final class Main {
       warnings.append("THE DATA IS IN MEMORY: the results do not include the cost of fsync.\n");
     if (head.hasCache() != commit.hasCache()) {
       warnings.append(
-          "ONLY ONE OF THE TWO BUILDS HAS AN AOT CACHE: run mvn package without quorate.aot.skip.\n");
+          "ONLY ONE OF THE TWO BUILDS HAS AN AOT CACHE: run mvn package without"
+              + " quorate.aot.skip.\n");
     }
     return warnings.toString();
   }
@@ -141,7 +144,7 @@ public final class Main {
             .add("rounds", durations.rounds())
             .add("seconds", durations.seconds())
             .add("warm_up", durations.warmUp())
-            .addAll(ComparisonJson.of(comparison));
+            .addAll(CommitComparisonJsonFormatter.of(comparison));
     Files.writeString(file, Json.text(document) + "\n");
   }
 }

@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
 import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.BenchmarkedStore;
 import io.quorate.bench.turns.LoadDriver;
-import io.quorate.bench.turns.RunningStore;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.json.Json;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * own jars. This class relies only on the stable, scriptable parts of the CLI and makes no
  * assumptions about the wire protocol.
  */
-final class QuorateBuild implements RunningStore {
+final class QuorateBuild implements BenchmarkedStore {
   private static final int NODES = 3;
 
   private static final int TAIL = 20;

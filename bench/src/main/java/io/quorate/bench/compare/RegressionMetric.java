@@ -1,7 +1,7 @@
 package io.quorate.bench.compare;
 
+import io.quorate.bench.turns.BenchmarkRoundResult;
 import io.quorate.bench.turns.MedianAndRange;
-import io.quorate.bench.turns.RoundResult;
 import java.util.List;
 
 /** A metric that is checked for regressions. */
@@ -11,7 +11,7 @@ enum RegressionMetric {
    */
   NODES_CPU("the nodes' CPU time per operation is %.1f %% higher") {
     @Override
-    double of(RoundResult round) {
+    double of(BenchmarkRoundResult round) {
       return round.serverCpu();
     }
 
@@ -22,7 +22,7 @@ enum RegressionMetric {
   },
   RATE("the rate is %.1f %% lower") {
     @Override
-    double of(RoundResult round) {
+    double of(BenchmarkRoundResult round) {
       return round.opsPerSecond();
     }
 
@@ -38,7 +38,7 @@ enum RegressionMetric {
     this.messageFormat = messageFormat;
   }
 
-  abstract double of(RoundResult round);
+  abstract double of(BenchmarkRoundResult round);
 
   /**
    * Returns the percentage by which HEAD's median is worse than the baseline commit's median. The
@@ -46,11 +46,11 @@ enum RegressionMetric {
    */
   abstract double percentWorse(double head, double commit);
 
-  private MedianAndRange spread(List<RoundResult> rounds) {
+  private MedianAndRange spread(List<BenchmarkRoundResult> rounds) {
     return MedianAndRange.of(rounds, this::of);
   }
 
-  double percentWorse(List<RoundResult> head, List<RoundResult> commit) {
+  double percentWorse(List<BenchmarkRoundResult> head, List<BenchmarkRoundResult> commit) {
     return percentWorse(spread(head).median(), spread(commit).median());
   }
 
@@ -58,7 +58,7 @@ enum RegressionMetric {
    * Returns whether the min-max range of this metric on HEAD does not overlap its range on the
    * baseline commit. If so, the difference is unlikely to be noise.
    */
-  boolean rangesAreDisjoint(List<RoundResult> head, List<RoundResult> commit) {
+  boolean rangesAreDisjoint(List<BenchmarkRoundResult> head, List<BenchmarkRoundResult> commit) {
     return !spread(head).overlaps(spread(commit));
   }
 

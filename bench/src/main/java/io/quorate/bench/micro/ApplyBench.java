@@ -43,14 +43,14 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 public class ApplyBench {
   /**
    * The number of records to retain in the change log (the stored history of recent writes). The
-   * server's default is one million. With this smaller value, the change log is full from the
-   * start and is trimmed constantly, as on a long-running node.
+   * server's default is one million. With this smaller value, the change log is full from the start
+   * and is trimmed constantly, as on a long-running node.
    */
   @Param("100000")
   public long changes;
 
   private final PutGenerator puts = new PutGenerator();
-  private final LoadedEngine engine = new LoadedEngine(puts);
+  private final PreloadedEngine engine = new PreloadedEngine(puts);
   private final EntryBatcher writer = new EntryBatcher(engine.sessionId());
 
   @Setup
@@ -66,7 +66,7 @@ public class ApplyBench {
   /** The benchmark's input: encoded Raft log entries, as a follower reads them from its log. */
   @State(Scope.Benchmark)
   public static class Log {
-    private final EncodedEntries entries = new EncodedEntries();
+    private final EncodedLogEntrySupplier entries = new EncodedLogEntrySupplier();
 
     @Setup
     public void fill(ApplyBench bench, BenchmarkParams params) {

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 /** Batches one client's puts into log entries, as the leader does. */
 final class EntryBatcher {
   /**
-   * The timestamp of every generated log entry. Because the timestamp never advances, no session
-   * or lease expires during the benchmark.
+   * The timestamp of every generated log entry. Because the timestamp never advances, no session or
+   * lease expires during the benchmark.
    */
   static final long TIME_MS = 1_800_000_000_000L;
 

@@ -17,8 +17,8 @@ final class SequenceGenerator {
   private long acknowledged = BASE;
 
   /**
-   * Reserves consecutive sequence numbers for the operations of the next log entry, and returns
-   * the first number.
+   * Reserves consecutive sequence numbers for the operations of the next log entry, and returns the
+   * first number.
    */
   long begin(int operations) {
     acknowledged = lastOfPrevious;
@@ -28,8 +28,8 @@ final class SequenceGenerator {
   }
 
   /**
-   * Returns the highest sequence number for which the simulated client has received a response.
-   * The requests in the current log entry report this number to the server.
+   * Returns the highest sequence number for which the simulated client has received a response. The
+   * requests in the current log entry report this number to the server.
    */
   long acknowledged() {
     return acknowledged;

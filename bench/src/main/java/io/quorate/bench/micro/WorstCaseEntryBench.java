@@ -32,9 +32,9 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Prints the CPU time that it takes to decode and apply the most expensive log entries. This is
- * not a JMH benchmark, because an entry cannot be applied repeatedly: it deletes or overwrites the
- * data that makes it expensive.
+ * Prints the CPU time that it takes to decode and apply the most expensive log entries. This is not
+ * a JMH benchmark, because an entry cannot be applied repeatedly: it deletes or overwrites the data
+ * that makes it expensive.
  */
 public final class WorstCaseEntryBench {
   private static final int WARM_UP_ROUNDS = 2;
@@ -116,8 +116,11 @@ public final class WorstCaseEntryBench {
         put("c", 0, 40, lists(10, 1000, _ -> Value.newBuilder().setInteger(random.nextInt(8000)))));
     store(put("c", 40, 41, lists(250, 1000, number)));
     engine.flush();
-    measure("delete: 250 comparisons on ten lists of 1,000 values", delete("c", 0, 40, noMatch(10)));
-    measure("delete: 250 comparisons on a document of 250,000 values", delete("c", 40, 41, noMatch(250)));
+    measure(
+        "delete: 250 comparisons on ten lists of 1,000 values", delete("c", 0, 40, noMatch(10)));
+    measure(
+        "delete: 250 comparisons on a document of 250,000 values",
+        delete("c", 40, 41, noMatch(250)));
     measure("delete: 900 documents without a filter", delete("c", 0, 900, NONE));
   }
 

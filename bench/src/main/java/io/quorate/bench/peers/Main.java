@@ -1,7 +1,7 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.peers.PeerResult.Compared;
-import io.quorate.bench.peers.PeerResult.Failed;
+import io.quorate.bench.peers.StoreComparisonResult.Compared;
+import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.turns.MachineInfo;
 import io.quorate.bench.turns.ProgressLog;
 import io.quorate.json.Json;
@@ -57,27 +57,27 @@ public final class Main {
     ProgressLog.line("%s%n%s, %s", command, machine, began);
     if (machine.isInMemory())
       ProgressLog.warn("%s is in memory: the results do not include the cost of fsync", directory);
-    var results = new ArrayList<PeerResult>();
+    var results = new ArrayList<StoreComparisonResult>();
     for (var mode : options.modes()) {
       results.addAll(compare(mode, directory.resolve(mode.configName())));
     }
-    results.sort(Comparator.comparing(PeerResult::row));
+    results.sort(Comparator.comparing(StoreComparisonResult::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);
-    output.print(ResultText.of(results));
+    output.print(StoreComparisonTextFormatter.of(results));
     write(machine, began, results);
     return results.stream().anyMatch(Compared.class::isInstance) ? 0 : 1;
   }
 
-  private List<PeerResult> compare(ReplicationMode mode, Path directory)
+  private List<StoreComparisonResult> compare(ReplicationMode mode, Path directory)
       throws IOException, InterruptedException {
-    var results = new ArrayList<PeerResult>();
-    try (var pairs = new PeerComparison(options, mode, versions)) {
+    var results = new ArrayList<StoreComparisonResult>();
+    try (var pairs = new StoreComparisonRunner(options, mode, versions)) {
       for (var name : options.peers()) {
         Peer peer;
         try {
           peer = StoreLoader.load(name);
         } catch (IOException | ServiceConfigurationError e) {
-          results.addAll(PeerComparison.failed(options, mode, name, e.toString()));
+          results.addAll(StoreComparisonRunner.failed(options, mode, name, e.toString()));
           continue;
         }
         results.addAll(pairs.compare(peer, directory));
@@ -91,7 +91,7 @@ public final class Main {
     return results;
   }
 
-  private void write(MachineInfo machine, Instant began, List<PeerResult> results)
+  private void write(MachineInfo machine, Instant began, List<StoreComparisonResult> results)
       throws IOException {
     var file = options.json();
     if (file == null) return;
@@ -104,7 +104,7 @@ public final class Main {
             .add("rounds", options.rounds())
             .add("seconds", options.seconds())
             .add("warm_up", options.warmUp())
-            .add("results", results.stream().map(ResultJson::of).toList());
+            .add("results", results.stream().map(StoreComparisonJsonFormatter::of).toList());
     Files.writeString(file, Json.text(document) + "\n");
   }
 }

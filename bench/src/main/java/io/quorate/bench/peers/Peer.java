@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
 import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.BenchmarkedStore;
 import io.quorate.bench.turns.ClientPool;
 import io.quorate.bench.turns.LoadDriver;
-import io.quorate.bench.turns.RunningStore;
 import io.quorate.bench.turns.StandardLoad;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.Optional;
  * A data store, such as etcd or Quorate itself, that the {@code bench/peers} script can benchmark.
  * Implementations in {@code bench/stores} are loaded with {@link java.util.ServiceLoader}.
  */
-public interface Peer extends RunningStore {
+public interface Peer extends BenchmarkedStore {
   /**
    * Selects the replication mode before the store starts. Returns false if the store has no
    * equivalent mode.

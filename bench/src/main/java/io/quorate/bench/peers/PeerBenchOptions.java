@@ -1,6 +1,6 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.AlternatingBenchmarkRunner;
 import io.quorate.bench.turns.BenchArguments;
 import io.quorate.bench.turns.BenchmarkCase;
 import io.quorate.bench.turns.JitCompilers;
@@ -63,8 +63,8 @@ record PeerBenchOptions(
     return BenchArguments.orExit("bench/peers", () -> parse(List.of(arguments)));
   }
 
-  AlternatingRunner.Durations durations() {
-    return new AlternatingRunner.Durations(rounds, seconds, warmUp);
+  AlternatingBenchmarkRunner.Durations durations() {
+    return new AlternatingBenchmarkRunner.Durations(rounds, seconds, warmUp);
   }
 
   private static ReplicationMode mode(String name) {

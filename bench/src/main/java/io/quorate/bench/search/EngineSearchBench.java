@@ -41,8 +41,8 @@ final class EngineSearchBench {
   private static final int WARM_UP = 3;
 
   /**
-   * The benchmark's pass threshold: Quorate's storage engine must perform at least this fraction
-   * of plain Lucene's vector searches per CPU second.
+   * The benchmark's pass threshold: Quorate's storage engine must perform at least this fraction of
+   * plain Lucene's vector searches per CPU second.
    */
   private static final double TARGET_RATIO = 0.85;
 
@@ -71,7 +71,7 @@ final class EngineSearchBench {
     try (var engine = Engine.open(directory.resolve("state"), ServerDefaults.store())) {
       load(engine, vectors);
       engine.flush();
-      var replica = new EngineReplica(engine);
+      var replica = new ReadOnlyStateAccess(engine);
       ProgressLog.line("engine: building the index");
       try (var indexes = open(replica)) {
         await(engine, indexes, vectors.size());
@@ -113,7 +113,7 @@ final class EngineSearchBench {
     return ratio >= TARGET_RATIO;
   }
 
-  private SearchIndexes open(EngineReplica replica) {
+  private SearchIndexes open(ReadOnlyStateAccess replica) {
     return new SearchIndexes(
         directory,
         replica,

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects when a store has finished building its vector index in the background, by waiting for
- * the store's CPU usage to drop. The background work includes merging index segments and checking
- * that every vector is reachable in the HNSW graph.
+ * Detects when a store has finished building its vector index in the background, by waiting for the
+ * store's CPU usage to drop. The background work includes merging index segments and checking that
+ * every vector is reachable in the HNSW graph.
  */
 final class ServerIdleDetector {
   /**

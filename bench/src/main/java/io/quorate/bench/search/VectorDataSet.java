@@ -35,8 +35,8 @@ final class VectorDataSet {
   final List<float[]> queries;
 
   /**
-   * The similarity score of each query's K-th nearest neighbor. When recall is computed, any
-   * vector with at least this score counts as a correct result.
+   * The similarity score of each query's K-th nearest neighbor. When recall is computed, any vector
+   * with at least this score counts as a correct result.
    */
   final float[] minScores = new float[QUERIES];
 

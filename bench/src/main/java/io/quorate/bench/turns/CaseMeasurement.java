@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record CaseMeasurement(
     BenchmarkCase row,
-    List<RoundResult> first,
-    List<RoundResult> second,
+    List<BenchmarkRoundResult> first,
+    List<BenchmarkRoundResult> second,
     @Nullable String failure) {
   public CaseMeasurement {
     first = List.copyOf(first);

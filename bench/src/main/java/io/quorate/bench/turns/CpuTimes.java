@@ -13,7 +13,7 @@ import java.util.List;
  * @param servers the CPU time of the nodes of the store being measured
  * @param client the CPU time of this process, which generates the load
  * @param idleStore the CPU time of the nodes of the other store in the comparison, which is idle
- * meanwhile
+ *     meanwhile
  * @param machine the CPU time of the whole machine, including interrupts
  */
 record CpuTimes(long servers, long client, long idleStore, long machine) {
@@ -54,8 +54,8 @@ record CpuTimes(long servers, long client, long idleStore, long machine) {
   }
 
   /**
-   * Returns the CPU time of a process. Returns 0 if the process has exited, because the kernel
-   * then adds that time to the parent's total.
+   * Returns the CPU time of a process. Returns 0 if the process has exited, because the kernel then
+   * adds that time to the parent's total.
    */
   private static long nanos(ProcessHandle process) {
     try {

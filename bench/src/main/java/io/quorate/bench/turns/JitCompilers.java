@@ -14,8 +14,8 @@ public enum JitCompilers {
   BOTH;
 
   /**
-   * Returns the JVM flags that select these compilers. Append them to the default flags that
-   * {@code quorate up} uses.
+   * Returns the JVM flags that select these compilers. Append them to the default flags that {@code
+   * quorate up} uses.
    */
   public List<String> flags() {
     return switch (this) {

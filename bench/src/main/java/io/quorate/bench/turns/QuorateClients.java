@@ -2,7 +2,7 @@ package io.quorate.bench.turns;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
-import io.quorate.harness.load.QuorateTarget;
+import io.quorate.harness.load.QuorateLoadTarget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class QuorateClients {
     var targets =
         clients.stream()
             .map(client -> client.kv().async())
-            .map(kv -> new QuorateTarget(kv, kv))
+            .map(kv -> new QuorateLoadTarget(kv, kv))
             .toList();
     return new ClientPool(targets, () -> close(clients));
   }
@@ -48,8 +48,8 @@ public final class QuorateClients {
   /**
    * Makes the client run callbacks on its I/O thread, so that requests issued from the callbacks
    * are batched together. The connection string has no such option, and the name of the builder
-   * method differs between the commits being compared. The method is therefore found by
-   * reflection, using its parameter type.
+   * method differs between the commits being compared. The method is therefore found by reflection,
+   * using its parameter type.
    */
   private static void runCallbacksInline(QuorateClientBuilder builder) {
     var setter =

@@ -30,8 +30,7 @@ public final class StandardLoad implements LoadDriver {
   private final BenchmarkCase row;
 
   /**
-   * Creates a load driver for the benchmark case. Closing the driver also closes the given
-   * clients.
+   * Creates a load driver for the benchmark case. Closing the driver also closes the given clients.
    */
   public StandardLoad(ClientPool clients, BenchmarkCase row) {
     this.clients = clients;
@@ -44,10 +43,10 @@ public final class StandardLoad implements LoadDriver {
   }
 
   @Override
-  public RoundResult measure(
+  public BenchmarkRoundResult measure(
       int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
       throws InterruptedException {
-    var window = new CpuWindow(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
+    var window = new CpuTimeSampler(nodes, waiting, SETTLE_SECONDS, SETTLE_SECONDS + seconds);
     var report =
         LoadRun.of(
                 plan(row.work().kind(), number),
@@ -59,7 +58,7 @@ public final class StandardLoad implements LoadDriver {
       throw new IllegalStateException(
           "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));
     }
-    return RoundResult.of(number, report, window.used());
+    return BenchmarkRoundResult.of(number, report, window.used());
   }
 
   private static LoadPlan plan(OperationKind kind, int seed) {

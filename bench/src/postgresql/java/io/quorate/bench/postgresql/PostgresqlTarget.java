@@ -11,8 +11,8 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends benchmark operations over one JDBC connection. JDBC calls block, so each connection has
- * its own virtual thread. The load generator issues its next operation from the same thread, which
+ * Sends benchmark operations over one JDBC connection. JDBC calls block, so each connection has its
+ * own virtual thread. The load generator issues its next operation from the same thread, which
  * avoids a thread switch.
  */
 final class PostgresqlTarget implements LoadTarget, AutoCloseable {

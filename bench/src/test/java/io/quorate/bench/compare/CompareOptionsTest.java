@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.turns.AlternatingRunner;
+import io.quorate.bench.turns.AlternatingBenchmarkRunner;
 import io.quorate.bench.turns.BenchmarkCase;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,7 @@ class CompareOptionsTest {
         List.of(
             BenchmarkCase.PUT_256, BenchmarkCase.PUT_1, BenchmarkCase.GET_256, BenchmarkCase.GET_1),
         options.rows());
-    assertEquals(new AlternatingRunner.Durations(5, 10, 45), options.durations());
+    assertEquals(new AlternatingBenchmarkRunner.Durations(5, 10, 45), options.durations());
     assertEquals(10, options.threshold());
     assertNull(options.json());
   }
@@ -56,7 +56,10 @@ class CompareOptionsTest {
     assertRejected("--warm-up must be between 0 and 3,600; got \"-1\"", "a", "--warm-up", "-1");
     for (var loss : List.of("", "-1", "100", "NaN", "1e1", "much")) {
       assertRejected(
-          "--loss must be a percentage that is at least 0 and less than 100; got", "a", "--loss", loss);
+          "--loss must be a percentage that is at least 0 and less than 100; got",
+          "a",
+          "--loss",
+          loss);
     }
     assertRejected(
         "--json must be a file in an existing directory", "a", "--json", "/nowhere/out.json");

@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
 import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.turns.BenchmarkRoundResult;
 import io.quorate.bench.turns.CaseMeasurement;
-import io.quorate.bench.turns.RoundResult;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -38,14 +38,18 @@ final class Rows {
   }
 
   private static CaseMeasurement row(
-      @Nullable String failure, List<RoundResult> head, List<RoundResult> commit) {
+      @Nullable String failure,
+      List<BenchmarkRoundResult> head,
+      List<BenchmarkRoundResult> commit) {
     return new CaseMeasurement(BenchmarkCase.PUT_256, head, commit, failure);
   }
 
-  private static List<RoundResult> rounds(List<Double> cpu, List<Double> rates) {
+  private static List<BenchmarkRoundResult> rounds(List<Double> cpu, List<Double> rates) {
     return IntStream.range(0, rates.size())
         .mapToObj(
-            i -> new RoundResult(i + 1, 10, rates.get(i), 1_000, 2_000, 0, cpu.get(i), 15, 0, 0.1))
+            i ->
+                new BenchmarkRoundResult(
+                    i + 1, 10, rates.get(i), 1_000, 2_000, 0, cpu.get(i), 15, 0, 0.1))
         .toList();
   }
 }

@@ -123,9 +123,7 @@ public final class Cluster implements AutoCloseable {
     return poller.describe();
   }
 
-  /**
-   * Returns the leader, blocking until a leader has been elected and is ready to accept writes.
-   */
+  /** Returns the leader, blocking until a leader has been elected and is ready to accept writes. */
   public ClusterNode leader() {
     return Await.value("there is a leader", TIMEOUT, this::readyLeader, this::describe);
   }
@@ -158,8 +156,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Returns the leader of the highest Raft term that any node reports. Returns empty if that
-   * leader does not respond or is not yet ready to accept writes.
+   * Returns the leader of the highest Raft term that any node reports. Returns empty if that leader
+   * does not respond or is not yet ready to accept writes.
    */
   public Optional<ClusterNode> readyLeader() {
     var status = status();

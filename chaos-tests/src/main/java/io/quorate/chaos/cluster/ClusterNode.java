@@ -77,8 +77,8 @@ public final class ClusterNode {
   }
 
   /**
-   * Returns the directory that holds this node's Raft log, its state machine data, and any
-   * snapshot that it is receiving.
+   * Returns the directory that holds this node's Raft log, its state machine data, and any snapshot
+   * that it is receiving.
    */
   public Path group() {
     try (var groups = Files.list(data().resolve("groups"))) {

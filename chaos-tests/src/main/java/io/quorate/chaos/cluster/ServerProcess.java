@@ -40,8 +40,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Kills the process immediately with SIGKILL. Unlike after a power cut, data that the process
-   * has written but not fsynced still reaches the disk.
+   * Kills the process immediately with SIGKILL. Unlike after a power cut, data that the process has
+   * written but not fsynced still reaches the disk.
    */
   void kill() {
     process.destroyForcibly();

@@ -13,11 +13,11 @@ import java.util.Map;
 record StateDigestCheck<N>(Map<N, NodeStatus> status, List<N> expected) {
 
   /**
-   * Returns whether all expected nodes responded, have applied the same log entries, and report
-   * the same digest of their data.
+   * Returns whether all expected nodes responded, have applied the same log entries, and report the
+   * same digest of their data.
    *
-   * @throws AssertionError if two nodes report different digests at the same log index, which
-   * means that their data has diverged
+   * @throws AssertionError if two nodes report different digests at the same log index, which means
+   *     that their data has diverged
    */
   boolean areEqual() {
     var first = status.values().stream().findFirst();

@@ -113,7 +113,8 @@ final class DelayedLink implements AutoCloseable {
         deliver();
       }
     } catch (Throwable e) {
-      throw new AssertionError("the simulated slow network link failed to forward an Ethernet frame", e);
+      throw new AssertionError(
+          "the simulated slow network link failed to forward an Ethernet frame", e);
     }
   }
 

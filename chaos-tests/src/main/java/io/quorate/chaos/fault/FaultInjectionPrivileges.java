@@ -57,7 +57,7 @@ public final class FaultInjectionPrivileges {
   }
 
   private static Optional<String> missingController(String name, String file) {
-    return ResourceLimit.isPossible(name, file)
+    return CgroupLimit.isPossible(name, file)
         ? Optional.empty()
         : Optional.of("cannot create a cgroup v1 group with " + file);
   }

@@ -37,8 +37,8 @@ public final class FileCorruption {
 
   /**
    * Corrupts the newest log file under {@code directory} whose name matches {@code name}, and
-   * returns that file. One bit is flipped in the middle of the written data, so that intact
-   * records follow the corrupt record.
+   * returns that file. One bit is flipped in the middle of the written data, so that intact records
+   * follow the corrupt record.
    */
   public static Path flipWritten(Path directory, Pattern name) throws IOException {
     var file = newest(directory, name);

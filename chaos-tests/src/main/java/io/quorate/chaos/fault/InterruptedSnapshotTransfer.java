@@ -8,8 +8,8 @@ import java.nio.file.Path;
 
 /**
  * Measures how much of a snapshot a node had received when it was killed during the transfer. The
- * size is read from the node's disk, because a status queried before the kill may be out of date
- * by the time the node dies.
+ * size is read from the node's disk, because a status queried before the kill may be out of date by
+ * the time the node dies.
  */
 public final class InterruptedSnapshotTransfer {
   /** The suffix of a file that has not been received completely. */

@@ -18,7 +18,7 @@ public final class LoopDisk implements AutoCloseable {
   private final Path directory;
   private final DiskFiller filler;
   private boolean frozen;
-  private Optional<ResourceLimit> throttle = Optional.empty();
+  private Optional<CgroupLimit> throttle = Optional.empty();
 
   private LoopDisk(Path image, Path directory) {
     this.image = image;
@@ -98,7 +98,7 @@ public final class LoopDisk implements AutoCloseable {
    * writes complete, and the process cannot be killed in the meantime.
    */
   public void slowDown(long pid, long bytesPerSecond) {
-    var group = new ResourceLimit("blkio");
+    var group = new CgroupLimit("blkio");
     group.limit(pid, WRITE_LIMIT_FILE, device() + " " + bytesPerSecond);
     throttle = Optional.of(group);
   }
@@ -109,7 +109,7 @@ public final class LoopDisk implements AutoCloseable {
     throttle = Optional.empty();
   }
 
-  private void release(ResourceLimit limit) {
+  private void release(CgroupLimit limit) {
     try (limit) {
       limit.set(WRITE_LIMIT_FILE, device() + " 0"); // unblocks throttled writes
     } catch (IOException e) {

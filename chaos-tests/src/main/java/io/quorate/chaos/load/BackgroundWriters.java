@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes unique keys continuously from several threads that share one client. The threads rely on
- * the client's built-in retries and do not handle errors themselves. The {@link
- * WriteOutcomeLedger} records the outcome of every write.
+ * the client's built-in retries and do not handle errors themselves. The {@link WriteOutcomeLedger}
+ * records the outcome of every write.
  */
 public final class BackgroundWriters implements AutoCloseable {
   private static final AtomicInteger RUNS = new AtomicInteger();

@@ -58,8 +58,7 @@ public final class WriteOutcomeLedger {
   }
 
   /**
-   * Starts an audit that compares the recorded write outcomes with the keys stored on {@code
-   * node}.
+   * Starts an audit that compares the recorded write outcomes with the keys stored on {@code node}.
    */
   Audit audit(String node) {
     return new Audit(node);

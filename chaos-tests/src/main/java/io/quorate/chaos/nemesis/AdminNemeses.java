@@ -87,8 +87,8 @@ final class AdminNemeses {
   }
 
   /**
-   * Removes a member from the cluster. Healing the fault adds the node back as a new member with
-   * an empty disk.
+   * Removes a member from the cluster. Healing the fault adds the node back as a new member with an
+   * empty disk.
    */
   private static Healer replace(NemesisContext context) {
     var victim = context.reserveFollower();

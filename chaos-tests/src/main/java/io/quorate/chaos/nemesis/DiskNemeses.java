@@ -27,7 +27,7 @@ final class DiskNemeses {
   private static final List<String> DISK_FULL_ERRORS =
       concat(
           WRITE_ERRORS,
-          "ERROR DivisionSupervisor no space left \\(.*\\); stopping the local Raft member");
+          "ERROR RaftMemberSupervisor no space left \\(.*\\); stopping the local Raft member");
 
   /**
    * The log errors that are expected after a simulated power cut. Until the node is killed, it may
@@ -142,8 +142,8 @@ final class DiskNemeses {
   }
 
   /**
-   * Simulates a power cut by discarding all data that the given nodes have not fsynced, and
-   * killing them. The returned healer restarts the nodes with the data that survived.
+   * Simulates a power cut by discarding all data that the given nodes have not fsynced, and killing
+   * them. The returned healer restarts the nodes with the data that survived.
    */
   private static Healer powerCut(NemesisContext context, List<ClusterNode> victims) {
     victims.forEach(victim -> disk(context, victim).cutPower());

@@ -20,8 +20,8 @@ public enum FaultMechanism {
   /** Faults are injected into a separate file system that holds each node's data. */
   DISK,
   /**
-   * Faults are injected by limiting, with a cgroup, the rate at which a node writes to its own
-   * file system.
+   * Faults are injected by limiting, with a cgroup, the rate at which a node writes to its own file
+   * system.
    */
   SLOW_DISK,
   /** Faults are injected by limiting a process's CPU time with a cgroup. */

@@ -41,9 +41,9 @@ final class FullSyncNemeses {
   }
 
   /**
-   * Wipes a follower and kills it repeatedly at random points while it is receiving a snapshot.
-   * The test report records how far the transfer had progressed at each kill, to show that
-   * transfers were really interrupted.
+   * Wipes a follower and kills it repeatedly at random points while it is receiving a snapshot. The
+   * test report records how far the transfer had progressed at each kill, to show that transfers
+   * were really interrupted.
    */
   private static Healer interrupt(NemesisContext context) throws Exception {
     growState(context.cluster());

@@ -3,8 +3,8 @@ package io.quorate.chaos.nemesis;
 import static io.quorate.chaos.nemesis.FaultMechanism.PROCESS;
 
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.fault.CgroupLimit;
 import io.quorate.chaos.fault.FileCorruption;
-import io.quorate.chaos.fault.ResourceLimit;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -122,7 +122,7 @@ final class ProcessNemeses {
    */
   private static Healer starveLeader(NemesisContext context) throws Exception {
     var victim = context.reserveLeader();
-    try (var group = new ResourceLimit("cpu")) {
+    try (var group = new CgroupLimit("cpu")) {
       group.limit(victim.pid(), "cpu.cfs_quota_us", "5000"); // microseconds per 100 ms
       Thread.sleep(STARVATION_DURATION);
     }

@@ -44,8 +44,8 @@ final class OperatedCluster {
   }
 
   /**
-   * Returns the ID of the Raft group that the simulated operator bootstrapped for this cluster.
-   * The test fails if a node of this cluster accepts writes as a member of any other Raft group.
+   * Returns the ID of the Raft group that the simulated operator bootstrapped for this cluster. The
+   * test fails if a node of this cluster accepts writes as a member of any other Raft group.
    */
   Bytes group() {
     return group;
@@ -98,8 +98,8 @@ final class OperatedCluster {
   }
 
   /**
-   * Starts a member with the correct configuration. With a probability of 25%, the member is
-   * killed shortly after startup and then started again.
+   * Starts a member with the correct configuration. With a probability of 25%, the member is killed
+   * shortly after startup and then started again.
    */
   void start(ClusterNode node) {
     node.start(memberList());

@@ -144,14 +144,14 @@ final class OperatorEnvironment {
     }
   }
 
-  private static RejectionMessage rejection(String source, List<String> lines) {
+  private static ActionableErrorCheck rejection(String source, List<String> lines) {
     var from = 0;
     for (var i = 0; i < lines.size(); i++) {
       if (lines.get(i).matches(".*(cannot start|is not serving yet|configuration).*")) {
         from = i;
       }
     }
-    return new RejectionMessage(source, lines.subList(from, lines.size()));
+    return new ActionableErrorCheck(source, lines.subList(from, lines.size()));
   }
 
   /**
@@ -204,7 +204,7 @@ final class OperatorEnvironment {
               + result.out());
     } else {
       violations.addAll(
-          new RejectionMessage("quorate " + result.command(), result.err().lines().toList())
+          new ActionableErrorCheck("quorate " + result.command(), result.err().lines().toList())
               .violations());
     }
   }

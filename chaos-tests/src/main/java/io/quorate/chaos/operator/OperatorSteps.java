@@ -63,8 +63,8 @@ final class OperatorSteps {
   }
 
   /**
-   * Starts a node with a data directory from the other test cluster, as if an operator had
-   * restored it to the wrong machine. The other cluster is stopped during this step.
+   * Starts a node with a data directory from the other test cluster, as if an operator had restored
+   * it to the wrong machine. The other cluster is stopped during this step.
    */
   private static void foreignDirectory(OperatorEnvironment installation) {
     var deployment = installation.east();
@@ -123,8 +123,8 @@ final class OperatorSteps {
   }
 
   /**
-   * Starts a client whose endpoint list mixes nodes of both test clusters, and then restarts one
-   * of the clusters. The client may be connected to the cluster that restarts.
+   * Starts a client whose endpoint list mixes nodes of both test clusters, and then restarts one of
+   * the clusters. The client may be connected to the cluster that restarts.
    */
   private static void twoClustersInOneList(
       OperatorEnvironment installation, SplittableRandom random) {

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 
 /**
  * Checks that an error that a fault is expected to cause is logged only while that fault is being
- * tested. {@link Cluster#check} alone would allow the error throughout the run, and could
- * therefore miss the same error with a different cause.
+ * tested. {@link Cluster#check} alone would allow the error throughout the run, and could therefore
+ * miss the same error with a different cause.
  */
 final class ExpectedErrors {
   private final Cluster cluster;
@@ -30,8 +30,8 @@ final class ExpectedErrors {
   /**
    * Checks the lines that the nodes have logged since the previous call.
    *
-   * @throws AssertionError if a node logged an error that is expected only from a fault outside
-   * the given phase
+   * @throws AssertionError if a node logged an error that is expected only from a fault outside the
+   *     given phase
    */
   void requireOnlyExpectedIn(FaultPhase phase) {
     var expected = patterns(phase);

@@ -23,8 +23,8 @@ public record FaultPhase(List<Nemesis> nemeses) {
   }
 
   /**
-   * Returns a sequence of phases that runs each of the given nemeses once, in random order.
-   * Nemeses that can safely be active together are paired in one phase.
+   * Returns a sequence of phases that runs each of the given nemeses once, in random order. Nemeses
+   * that can safely be active together are paired in one phase.
    */
   public static List<FaultPhase> composed(
       List<Nemesis> nemeses, int nodes, SplittableRandom random) {

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * @param nodes the cluster size, 3 or 5
  * @param seed the seed of all random choices that workloads and nemeses make
  * @param minOperations the number of operations that each workload must complete in each observed
- * period, such as while a fault is active; workloads with slow operations require fewer
+ *     period, such as while a fault is active; workloads with slow operations require fewer
  * @param settings additional node settings
  */
 public record Scenario(
@@ -42,8 +42,8 @@ public record Scenario(
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
   /**
-   * The default number of operations that each workload must complete successfully in each
-   * observed period of a scenario, such as while a fault is active.
+   * The default number of operations that each workload must complete successfully in each observed
+   * period of a scenario, such as while a fault is active.
    */
   public static final int DEFAULT_MIN_OPERATIONS = 20;
 
@@ -78,7 +78,7 @@ public record Scenario(
    * violations.
    *
    * @throws AssertionError if a checker finds a violation or is inconclusive, or if too few
-   * operations succeeded
+   *     operations succeeded
    */
   public List<WorkloadResult> run() throws Exception {
     var results = check();
@@ -175,7 +175,7 @@ public record Scenario(
     try {
       workerGroups.forEach(WorkloadRunner::start);
       journal.line("workloads started");
-      new ProgressWindow(workerGroups, cluster, minOperations).await(Duration.ZERO);
+      new WorkloadProgressCheck(workerGroups, cluster, minOperations).await(Duration.ZERO);
       var context = resources.nemesisContext(cluster, new SplittableRandom(seed), journal);
       for (var phase : phases) {
         perform(phase, context, workerGroups, journal);
@@ -208,7 +208,7 @@ public record Scenario(
         healers.push(nemesis.injector().inject(context));
       }
       if (phase.impact().preservesMajority(nodes)) {
-        var window = new ProgressWindow(workerGroups, cluster, minOperations);
+        var window = new WorkloadProgressCheck(workerGroups, cluster, minOperations);
         journal.line("progress during %s: %s", phase, window.await(phase.minDuration()));
       }
       journal.line("healing; %s", cluster.describe());
@@ -218,7 +218,7 @@ public record Scenario(
       }
     }
     cluster.awaitAllServing(RECOVERY_TIMEOUT);
-    var window = new ProgressWindow(workerGroups, cluster, minOperations);
+    var window = new WorkloadProgressCheck(workerGroups, cluster, minOperations);
     journal.line("progress after healing %s: %s", phase, window.await(Duration.ZERO));
   }
 

@@ -7,9 +7,9 @@
  * phase does not explain, and no process is left running.
  *
  * <p>A fault without concurrent operations tests nothing. Each fault therefore opens a {@link
- * io.quorate.chaos.scenario.ProgressWindow}, in which every workload must complete a minimum number
- * of operations. The window stays open longer for faults that take effect gradually. Each run
- * leaves its histories, logs and report in a directory named after the scenario.
+ * io.quorate.chaos.scenario.WorkloadProgressCheck}, in which every workload must complete a minimum
+ * number of operations. The window stays open longer for faults that take effect gradually. Each
+ * run leaves its histories, logs and report in a directory named after the scenario.
  */
 @NullMarked
 package io.quorate.chaos.scenario;

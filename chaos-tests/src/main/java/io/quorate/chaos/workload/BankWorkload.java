@@ -160,8 +160,7 @@ public final class BankWorkload implements Workload {
       reading.get().forEach(account -> balances.put(account.keyString(), balance(account)));
       if (balances.isEmpty()) {
         recorded.fail();
-        throw new NoEffectException(
-            "the accounts have not been replicated to this new node yet");
+        throw new NoEffectException("the accounts have not been replicated to this new node yet");
       }
       recorded.ok(balances, OperationCompletion.NONE);
     } catch (QuorateException e) {

@@ -103,7 +103,7 @@ public final class ListAppendWorkload implements Workload {
         }
         recorded.ok(microOperations(steps, found), OperationCompletion.NONE);
       } catch (QuorateException e) {
-        HistoryCompletions.failed(recorded, e);
+        OutcomeRecording.failed(recorded, e);
         throw e;
       }
     }

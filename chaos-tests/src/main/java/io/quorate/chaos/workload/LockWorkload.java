@@ -29,8 +29,8 @@ public final class LockWorkload implements Workload {
 
   /**
    * The fraction of the lease TTL during which a client assumes that it still holds the lock. A
-   * margin is needed because the cluster measures TTLs with its own clock, which runs up to 5%
-   * fast while catching up with the wall clock.
+   * margin is needed because the cluster measures TTLs with its own clock, which runs up to 5% fast
+   * while catching up with the wall clock.
    */
   private static final double SAFE_TTL_FRACTION = 0.9;
 
@@ -131,7 +131,7 @@ public final class LockWorkload implements Workload {
         acquire.fail();
         return 0;
       } catch (QuorateException e) {
-        HistoryCompletions.failed(acquire, e);
+        OutcomeRecording.failed(acquire, e);
         throw e;
       }
     }
@@ -157,7 +157,7 @@ public final class LockWorkload implements Workload {
           write.fail();
         }
       } catch (QuorateException e) {
-        HistoryCompletions.failed(write, e);
+        OutcomeRecording.failed(write, e);
         throw e;
       }
     }

@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * @param result the result of the write, present if the write was applied
  * @param actualVersion the key's version when a precondition failed; 0 means that the key was
- * absent
+ *     absent
  */
 record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> actualVersion) {
 
@@ -48,8 +48,8 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
 
   /**
    * Returns whether two reports about the same write contradict each other. This object is the
-   * outcome that the writer received, and {@code resolved} is the outcome that the cluster
-   * reported when asked later.
+   * outcome that the writer received, and {@code resolved} is the outcome that the cluster reported
+   * when asked later.
    */
   boolean contradicts(WriteOutcome resolved) {
     return switch (outcome) {

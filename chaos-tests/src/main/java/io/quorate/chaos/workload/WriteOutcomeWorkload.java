@@ -107,9 +107,9 @@ public final class WriteOutcomeWorkload implements Workload {
     private final QuorateClient client;
 
     /**
-     * A second client, which asks the cluster for the outcomes of writes. The writing client
-     * cannot do this, because it cannot query a result again after it has received and
-     * acknowledged that result.
+     * A second client, which asks the cluster for the outcomes of writes. The writing client cannot
+     * do this, because it cannot query a result again after it has received and acknowledged that
+     * result.
      */
     private final QuorateClient resolver;
 
@@ -161,7 +161,7 @@ public final class WriteOutcomeWorkload implements Workload {
             level instanceof Consistency.AtLeast ? "session" : level.toString().split(":", 2)[0];
         read.ok(
             found.valueString().orElse(null),
-            HistoryCompletions.read(found.kv(), found.header(), guarantee));
+            OutcomeRecording.read(found.kv(), found.header(), guarantee));
         knownVersions.put(key, found.kv().map(kv -> kv.version()).orElse(0L));
         var readToken = found.header().token();
         if (token != null) {

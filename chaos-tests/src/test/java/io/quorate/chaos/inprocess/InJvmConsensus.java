@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Implements, on top of an {@link InJvmServer}, the methods of {@link Consensus} that Quorate
- * needs for linearizable reads with Raft's ReadIndex protocol.
+ * Implements, on top of an {@link InJvmServer}, the methods of {@link Consensus} that Quorate needs
+ * for linearizable reads with Raft's LeaderReadIndex protocol.
  */
 final class InJvmConsensus implements Consensus {
   private final InJvmGroup group;
@@ -71,7 +71,8 @@ final class InJvmConsensus implements Consensus {
 
   @Override
   public void onLeadershipChange(Runnable listener) {
-    // The listener is never called. ReadIndex does not need it, because it checks whether this
+    // The listener is never called. LeaderReadIndex does not need it, because it checks whether
+    // this
     // server is the leader before each round of heartbeats.
   }
 

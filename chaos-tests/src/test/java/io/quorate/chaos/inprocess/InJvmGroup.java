@@ -14,9 +14,9 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft group of three Apache Ratis servers in this JVM. The first server has the highest
- * election priority and is slow to detect a lost quorum. When that server is partitioned, it still
- * considers itself the leader after the other two have elected a new leader.
+ * A Raft group of three Apache Ratis servers in this JVM. The first server has the highest election
+ * priority and is slow to detect a lost quorum. When that server is partitioned, it still considers
+ * itself the leader after the other two have elected a new leader.
  */
 final class InJvmGroup implements AutoCloseable {
   private static final Duration LEADER_MAX_ELECTION_TIMEOUT = Duration.ofSeconds(3);

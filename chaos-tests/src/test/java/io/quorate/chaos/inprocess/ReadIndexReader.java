@@ -6,25 +6,26 @@ import io.quorate.proto.internal.v1.ReadIndexRequest;
 import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.request.read.LeaderReadIndex;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Performs linearizable reads on one server with Quorate's {@link ReadIndex}. The leadership
+ * Performs linearizable reads on one server with Quorate's {@link LeaderReadIndex}. The leadership
  * confirmations travel over a simulated transport, which drops them while the server is
  * partitioned.
  */
 final class ReadIndexReader implements AutoCloseable {
   private final InJvmServer server;
-  private final ReadIndex readIndex;
+  private final LeaderReadIndex readIndex;
 
   ReadIndexReader(InJvmGroup group, InJvmServer server) {
     this.server = server;
     this.readIndex =
-        new ReadIndex(new InJvmConsensus(group, server), new PartitionableTransport(group, server));
+        new LeaderReadIndex(
+            new InJvmConsensus(group, server), new PartitionableTransport(group, server));
   }
 
   /**

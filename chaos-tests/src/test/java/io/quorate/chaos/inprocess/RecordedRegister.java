@@ -23,8 +23,8 @@ import org.apache.ratis.protocol.RaftClientReply;
 
 /**
  * Records the operations on a replicated register in three histories: writes, Apache Ratis'
- * built-in linearizable reads, and reads with Quorate's own ReadIndex implementation. Each kind of
- * read is checked separately against all writes.
+ * built-in linearizable reads, and reads with Quorate's own LeaderReadIndex implementation. Each
+ * kind of read is checked separately against all writes.
  */
 final class RecordedRegister implements AutoCloseable {
   private static final String KEY = "register";
@@ -81,8 +81,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Reads the register with Quorate's ReadIndex implementation and records the read. The future
-   * fails if the read fails.
+   * Reads the register with Quorate's LeaderReadIndex implementation and records the read. The
+   * future fails if the read fails.
    */
   CompletableFuture<String> readIndexRead(ReadIndexReader reader) {
     var read = readIndexReads.invoke(OperationKind.READ, KEY, null);
@@ -122,8 +122,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Checks that the reads made with Quorate's ReadIndex implementation were linearizable. Call
-   * this method only after {@link #close}.
+   * Checks that the reads made with Quorate's LeaderReadIndex implementation were linearizable.
+   * Call this method only after {@link #close}.
    */
   CheckResult checkReadIndexReads() throws IOException {
     return check("our-reads");
@@ -135,8 +135,8 @@ final class RecordedRegister implements AutoCloseable {
   }
 
   /**
-   * Waits for in-flight reads to finish and closes the recorders. The wait is short, because a
-   * read completes or fails when its round of leadership confirmation ends.
+   * Waits for in-flight reads to finish and closes the recorders. The wait is short, because a read
+   * completes or fails when its round of leadership confirmation ends.
    */
   @Override
   public void close() throws IOException {

@@ -20,14 +20,15 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Partitions a leader that is serving reads, while the other servers elect a new leader and accept
  * a write. The linearizability checker must find a stale read among Apache Ratis' built-in reads.
- * It must find none among the reads made with Quorate's own ReadIndex implementation.
+ * It must find none among the reads made with Quorate's own LeaderReadIndex implementation.
  */
 class StaleReadIT {
   private static final int TRIALS = TestScale.of(2, 25);
 
   /**
    * The number of reads to send to the old leader after the new leader has acknowledged a write.
-   * The count applies separately to Apache Ratis' built-in reads and to Quorate's ReadIndex reads.
+   * The count applies separately to Apache Ratis' built-in reads and to Quorate's LeaderReadIndex
+   * reads.
    */
   private static final int READS = 50;
 
@@ -114,7 +115,8 @@ class StaleReadIT {
     return written;
   }
 
-  // Keeps reading from the old leader, with both Ratis' built-in read and Quorate's ReadIndex,
+  // Keeps reading from the old leader, with both Ratis' built-in read and Quorate's
+  // LeaderReadIndex,
   // until the new leader acknowledges the write. These reads may return either the old or the new
   // value.
   private static void readDuringFailover(

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 /** The bugs that can be injected into an {@link InjectedBugServer}. */
 public enum Bug {
   /**
-   * Every read is served from the node's local data, without the ReadIndex step that makes reads
-   * linearizable.
+   * Every read is served from the node's local data, without the LeaderReadIndex step that makes
+   * reads linearizable.
    */
   READS_WITHOUT_BARRIER,
   /**
@@ -30,8 +30,8 @@ public enum Bug {
   /** A multi-key read returns values from different snapshots. */
   TORN_READS,
   /**
-   * A read ignores the client's consistency token, so a lagging node can return older data than
-   * the client has already seen.
+   * A read ignores the client's consistency token, so a lagging node can return older data than the
+   * client has already seen.
    */
   IGNORED_TOKENS,
   /** A bounded-staleness read is served from local state and reports a staleness of zero. */

@@ -9,9 +9,7 @@ import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
-/**
- * Injects a bug by modifying each read request before passing it to the server's real read API.
- */
+/** Injects a bug by modifying each read request before passing it to the server's real read API. */
 record ChangedReads(ReadApi delegate, UnaryOperator<ReadRequest> change) implements ReadApi {
   static ReadRequest weakened(ReadRequest request) {
     var options = request.getOptions().toBuilder().setConsistency(Consistency.EVENTUAL);

@@ -11,8 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /**
- * Injects a bug by modifying each write operation before passing it to the server's real write
- * API.
+ * Injects a bug by modifying each write operation before passing it to the server's real write API.
  */
 record ChangedWrites(WriteApi delegate, UnaryOperator<Operation> change) implements WriteApi {
   static Operation withoutCompares(Operation operation) {

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Implements a faulty leader lease. After a majority has confirmed its leadership for one read,
- * the leader serves reads locally for 1.5 s, which is less than an election takes. The bug is that
- * the lease is measured in timer ticks, which stop while the process is paused.
+ * Implements a faulty leader lease. After a majority has confirmed its leadership for one read, the
+ * leader serves reads locally for 1.5 s, which is less than an election takes. The bug is that the
+ * lease is measured in timer ticks, which stop while the process is paused.
  */
 final class SleepingLease implements ReadApi {
   private static final int TICK_MS = 100;

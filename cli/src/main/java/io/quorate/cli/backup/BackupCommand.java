@@ -8,10 +8,10 @@ import picocli.CommandLine.Command;
     name = "backup",
     description = "Creates, verifies, restores and prunes backups.",
     subcommands = {
-      BackupCreate.class,
-      BackupList.class,
-      BackupVerify.class,
-      BackupRestore.class,
-      BackupPrune.class
+      BackupCreateCommand.class,
+      BackupListCommand.class,
+      BackupVerifyCommand.class,
+      BackupRestoreCommand.class,
+      BackupPruneCommand.class
     })
 public final class BackupCommand extends CommandGroup {}

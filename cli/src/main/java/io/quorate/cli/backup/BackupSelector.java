@@ -18,8 +18,8 @@ import picocli.CommandLine.TypeConversionException;
 
 /**
  * The command-line options that select a backup. The default is the latest backup on the current
- * timeline. As in PostgreSQL, a restore or a forced promotion starts a new timeline, and backups
- * of the discarded history are not selected by default.
+ * timeline. As in PostgreSQL, a restore or a forced promotion starts a new timeline, and backups of
+ * the discarded history are not selected by default.
  */
 public final class BackupSelector {
   @Option(

@@ -23,7 +23,11 @@ import java.util.stream.Collectors;
 
 /** Rolls a running cluster back to one of its own backups. */
 record InPlaceRestore(
-    Admin admin, String repository, BackupProgress progress, Terminal terminal, Output output) {
+    Admin admin,
+    String repository,
+    BackupProgressPrinter progress,
+    Terminal terminal,
+    Output output) {
   /**
    * Returns the backup selected by the command-line options. The default is the newest backup that
    * is part of the running cluster's current history.
@@ -80,7 +84,7 @@ record InPlaceRestore(
                 backup.index(),
                 Plural.of(backup.keys(), "key"),
                 Plural.of(backup.documents(), "document"),
-                BackupProgress.formatSize(backup.sizeBytes()),
+                BackupProgressPrinter.formatSize(backup.sizeBytes()),
                 lost));
     if (retainedIndex < backup.index()) {
       output.note(
@@ -103,7 +107,7 @@ record InPlaceRestore(
       try {
         new RestoreJob(backups, backup).recordInPlace(restored.epoch());
       } catch (IOException e) {
-        BackupRestore.warnUnrecorded(terminal, repository, e);
+        BackupRestoreCommand.warnUnrecorded(terminal, repository, e);
       }
       report(backup, lost, true);
     } catch (QuorateException e) {
@@ -141,8 +145,8 @@ record InPlaceRestore(
   }
 
   /**
-   * Prints the result of the restore as JSON. Prints nothing if the output format is {@code
-   * table}, because the restore has then already been described in text.
+   * Prints the result of the restore as JSON. Prints nothing if the output format is {@code table},
+   * because the restore has then already been described in text.
    */
   private void report(BackupManifest backup, long lost, boolean restored) {
     if (output.json()) {

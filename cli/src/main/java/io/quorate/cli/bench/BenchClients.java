@@ -2,7 +2,7 @@ package io.quorate.cli.bench;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.load.KeyPreloader;
-import io.quorate.harness.load.QuorateTarget;
+import io.quorate.harness.load.QuorateLoadTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -64,10 +64,12 @@ final class BenchClients implements AutoCloseable {
     return all.getFirst();
   }
 
-  List<QuorateTarget> targets(Workload workload) {
+  List<QuorateLoadTarget> targets(Workload workload) {
     return all.stream()
         .map(client -> client.kv().async())
-        .map(kv -> new QuorateTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
+        .map(
+            kv ->
+                new QuorateLoadTarget(workload.writes().applyTo(kv), workload.reads().applyTo(kv)))
         .toList();
   }
 

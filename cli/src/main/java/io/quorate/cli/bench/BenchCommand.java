@@ -7,5 +7,5 @@ import picocli.CommandLine.Command;
 @Command(
     name = "bench",
     description = "Generates load on the cluster and measures throughput and latency.",
-    subcommands = {BenchPut.class, BenchGet.class, BenchMixed.class})
+    subcommands = {BenchPutCommand.class, BenchGetCommand.class, BenchMixedCommand.class})
 public final class BenchCommand extends CommandGroup {}

@@ -10,7 +10,7 @@ import io.quorate.harness.load.KeyPreloader.Loaded;
 import io.quorate.harness.load.LoadReport;
 import io.quorate.harness.load.LoadRun;
 import io.quorate.harness.load.PerSecondSample;
-import io.quorate.harness.load.QuorateTarget;
+import io.quorate.harness.load.QuorateLoadTarget;
 import io.quorate.harness.load.ReportJson;
 import io.quorate.harness.load.ReportText;
 import io.quorate.json.Json;
@@ -51,7 +51,7 @@ final class BenchRun {
     }
   }
 
-  private Loaded load(List<QuorateTarget> targets, ShutdownHandler shutdown) {
+  private Loaded load(List<QuorateLoadTarget> targets, ShutdownHandler shutdown) {
     output.note("loading %,d keys".formatted(config.plan().keys().count()));
     try {
       var loaded = KeyPreloader.load(config.plan(), targets, shutdown::isRequested);

@@ -5,7 +5,7 @@ import picocli.CommandLine.Mixin;
 
 /** The base class of the benchmark commands, which differ only in their workload. */
 abstract class BenchSubcommand extends Subcommand {
-  @Mixin private LoadOptions options = new LoadOptions();
+  @Mixin private BenchLoadOptions options = new BenchLoadOptions();
 
   /** Returns the mix of operations that this command runs. */
   abstract Workload workload();

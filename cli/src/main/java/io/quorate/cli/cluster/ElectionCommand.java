@@ -24,14 +24,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "election",
     description = "Shows past leader changes with their cause and downtime.",
-    subcommands = ElectionCommand.ListElections.class)
+    subcommands = ElectionCommand.ElectionListCommand.class)
 public final class ElectionCommand extends CommandGroup {
 
   @Command(
       name = "list",
       description = "Lists recent leader changes, newest first.",
       footer = {"", "Example:", "  quorate election list --explain"})
-  static final class ListElections extends ClientCommand {
+  static final class ElectionListCommand extends ClientCommand {
     private static final DateTimeFormatter TIME =
         DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT);
 
@@ -52,7 +52,7 @@ public final class ElectionCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var elections = client.admin().elections(limit);
       if (output().json()) {
-        output().document(elections.stream().map(ListElections::json).toList());
+        output().document(elections.stream().map(ElectionListCommand::json).toList());
       } else if (explain) {
         elections.forEach(election -> output().line(describe(election)));
       } else {
@@ -62,7 +62,7 @@ public final class ElectionCommand extends CommandGroup {
               formatLocalTime(election.time()),
               TermFormat.formatCell(election.term()),
               election.from().orElse("none"),
-              NodeNames.orNone(election.to()),
+              NodeFormatter.orNone(election.to()),
               election.trigger(),
               election.cause(),
               formatMillis(election.timing().unavailable()));
@@ -77,7 +77,7 @@ public final class ElectionCommand extends CommandGroup {
           .add("time", election.time().toString())
           .add("term", election.term())
           .add("from", election.from())
-          .add("to", NodeNames.orNull(election.to()))
+          .add("to", NodeFormatter.orNull(election.to()))
           .add("trigger", election.trigger())
           .add("cause", election.cause())
           .add("detected_ms", election.timing().detected().map(Duration::toMillis).orElse(-1L))
@@ -100,7 +100,7 @@ public final class ElectionCommand extends CommandGroup {
           .formatted(
               formatLocalTime(election.time()),
               TermFormat.format(election.term()),
-              NodeNames.orNone(election.to()),
+              NodeFormatter.orNone(election.to()),
               election.from().orElse("none"),
               election.trigger(),
               election.cause(),

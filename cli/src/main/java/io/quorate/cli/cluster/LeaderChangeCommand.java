@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Base class for the {@code failover} and {@code switchover} commands. If the cluster uses leader
- * elections, these commands transfer leadership. If the cluster has a manually chosen primary,
- * they promote a replica.
+ * elections, these commands transfer leadership. If the cluster has a manually chosen primary, they
+ * promote a replica.
  */
 abstract class LeaderChangeCommand extends ClientCommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -42,8 +42,8 @@ abstract class LeaderChangeCommand extends ClientCommand {
   abstract DataLoss dataLoss();
 
   /**
-   * Returns whether the cluster chooses its leader by election. This is the case in consensus
-   * mode, and in primary-replica mode with automatic failover.
+   * Returns whether the cluster chooses its leader by election. This is the case in consensus mode,
+   * and in primary-replica mode with automatic failover.
    */
   static boolean electsLeader(ClusterStatus status) {
     return status.writeQuorum().map(ClusterStatus.WriteQuorum::autoFailover).orElse(true);

@@ -7,5 +7,10 @@ import picocli.CommandLine.Command;
 @Command(
     name = "leader",
     description = "Shows or changes the cluster's leader.",
-    subcommands = {LeaderShow.class, LeaderTransfer.class, LeaderStepDown.class, LeaderElect.class})
+    subcommands = {
+      LeaderShowCommand.class,
+      LeaderTransferCommand.class,
+      LeaderStepDownCommand.class,
+      LeaderElectCommand.class
+    })
 public final class LeaderCommand extends CommandGroup {}

@@ -34,8 +34,8 @@ abstract class LeaderSubcommand extends ClientCommand {
       output()
           .document(
               Json.fields()
-                  .add("leader", NodeNames.orNull(change.leader()))
-                  .add("previous", NodeNames.orNull(change.previous()))
+                  .add("leader", NodeFormatter.orNull(change.leader()))
+                  .add("previous", NodeFormatter.orNull(change.previous()))
                   .add("term", change.term())
                   .add("took_ms", change.took().toMillis()));
     } else {
@@ -52,7 +52,10 @@ abstract class LeaderSubcommand extends ClientCommand {
     }
     return "%s is the leader in %s (previous leader: %s; took %d ms)"
         .formatted(
-            change.leader(), term, NodeNames.orNone(change.previous()), change.took().toMillis());
+            change.leader(),
+            term,
+            NodeFormatter.orNone(change.previous()),
+            change.took().toMillis());
   }
 
   private static void awaitWritable(

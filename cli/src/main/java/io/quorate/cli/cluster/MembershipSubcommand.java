@@ -41,6 +41,6 @@ abstract class MembershipSubcommand extends ClientCommand {
   }
 
   private static String names(java.util.List<String> names) {
-    return NodeNames.orNone(String.join(", ", names));
+    return NodeFormatter.orNone(String.join(", ", names));
   }
 }

@@ -14,14 +14,14 @@ import picocli.CommandLine.Parameters;
     aliases = "member",
     description = "Manages cluster membership.",
     subcommands = {
-      NodeList.class,
-      NodeCommand.Add.class,
-      NodeCommand.Remove.class,
-      NodeCommand.Promote.class,
-      NodeCommand.Demote.class,
-      NodeCommand.Drain.class,
-      NodeCommand.Undrain.class,
-      NodeOkToStop.class
+      NodeListCommand.class,
+      NodeCommand.NodeAddCommand.class,
+      NodeCommand.NodeRemoveCommand.class,
+      NodeCommand.NodePromoteCommand.class,
+      NodeCommand.NodeDemoteCommand.class,
+      NodeCommand.NodeDrainCommand.class,
+      NodeCommand.NodeUndrainCommand.class,
+      NodeOkToStopCommand.class
     })
 public final class NodeCommand extends CommandGroup {
 
@@ -33,7 +33,7 @@ public final class NodeCommand extends CommandGroup {
             + " caught up. --timeout defaults to 60s."
       },
       footer = {"", "Example:", "  quorate node add 10.0.0.4:7400 --as learner"})
-  static final class Add extends MembershipSubcommand {
+  static final class NodeAddCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "ADDRESS", description = "gRPC address of the node, as HOST:PORT.")
     private String address = "";
 
@@ -53,7 +53,7 @@ public final class NodeCommand extends CommandGroup {
       name = "remove",
       description = "Permanently removes a node from the cluster. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node remove n4"})
-  static final class Remove extends MembershipSubcommand {
+  static final class NodeRemoveCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Node to remove.")
     private String node = "";
 
@@ -74,7 +74,7 @@ public final class NodeCommand extends CommandGroup {
       name = "promote",
       description = "Promotes a learner to voter once it has caught up. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node promote n4"})
-  static final class Promote extends MembershipSubcommand {
+  static final class NodePromoteCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Learner to promote.")
     private String node = "";
 
@@ -88,7 +88,7 @@ public final class NodeCommand extends CommandGroup {
       name = "demote",
       description = "Demotes a voter to learner. --timeout defaults to 60s.",
       footer = {"", "Example:", "  quorate node demote n3"})
-  static final class Demote extends MembershipSubcommand {
+  static final class NodeDemoteCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Voter to demote.")
     private String node = "";
 
@@ -104,7 +104,7 @@ public final class NodeCommand extends CommandGroup {
           "Prepares a node for maintenance: transfers leadership away from it and prevents it from"
               + " becoming leader.",
       footer = {"", "Example:", "  quorate node drain n1"})
-  static final class Drain extends MembershipSubcommand {
+  static final class NodeDrainCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Node to drain.")
     private String node = "";
 
@@ -121,7 +121,7 @@ public final class NodeCommand extends CommandGroup {
       name = "undrain",
       description = "Allows a drained node to become leader again.",
       footer = {"", "Example:", "  quorate node undrain n1"})
-  static final class Undrain extends MembershipSubcommand {
+  static final class NodeUndrainCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Drained node.")
     private String node = "";
 

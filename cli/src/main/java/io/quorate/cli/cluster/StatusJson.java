@@ -69,7 +69,7 @@ final class StatusJson {
     return Json.fields()
         .add("id", node.name())
         .add("address", node.address())
-        .add("role", NodeNames.role(cluster, node))
+        .add("role", NodeFormatter.role(cluster, node))
         .add("voter", node.voter())
         .add("state", node.state())
         .add("reachable", node.reachable())

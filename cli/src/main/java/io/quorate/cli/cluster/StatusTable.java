@@ -116,7 +116,7 @@ final class StatusTable {
           new ArrayList<Object>(
               List.of(
                   status.leader().isPresent() && !isLeader ? branch + node.name() : node.name(),
-                  reachable ? NodeNames.role(status, node) : "-",
+                  reachable ? NodeFormatter.role(status, node) : "-",
                   reachable ? node.state() : NodeStatus.State.UNREACHABLE,
                   node.address(),
                   reachable ? TermFormat.formatCell(node.raft().term()) : "-",

@@ -69,7 +69,7 @@ final class ByteEncodingOptions {
   }
 
   private static String cell(ByteEncoding encoding, Bytes bytes) {
-    return encoding == ByteEncoding.TEXT ? TsvText.escape(bytes) : encoding.encode(bytes);
+    return encoding == ByteEncoding.TEXT ? TsvEscaper.escape(bytes) : encoding.encode(bytes);
   }
 
   /**

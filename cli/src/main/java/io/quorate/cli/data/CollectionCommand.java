@@ -23,10 +23,10 @@ import picocli.CommandLine.Parameters;
     name = "collection",
     description = "Manages document collections.",
     subcommands = {
-      CollectionCommand.Create.class,
-      CollectionCommand.ListAll.class,
-      CollectionCommand.Describe.class,
-      CollectionCommand.Drop.class
+      CollectionCommand.CollectionCreateCommand.class,
+      CollectionCommand.CollectionListCommand.class,
+      CollectionCommand.CollectionDescribeCommand.class,
+      CollectionCommand.CollectionDropCommand.class
     })
 public final class CollectionCommand extends CommandGroup {
 
@@ -40,7 +40,7 @@ public final class CollectionCommand extends CommandGroup {
         "  quorate collection create pages --text title --text body",
         "  quorate collection create settings"
       })
-  static final class Create extends ClientCommand {
+  static final class CollectionCreateCommand extends ClientCommand {
     @Parameters(
         paramLabel = "NAME",
         description = "Collection name. May contain letters, digits, '_', '-' and '.'.")
@@ -89,7 +89,7 @@ public final class CollectionCommand extends CommandGroup {
       name = "list",
       description = "Lists the collections.",
       footer = {"", "Example:", "  quorate collection list"})
-  static final class ListAll extends ClientCommand {
+  static final class CollectionListCommand extends ClientCommand {
     @Override
     protected int run(QuorateClient client) {
       var all = client.collections();
@@ -117,7 +117,7 @@ public final class CollectionCommand extends CommandGroup {
       description =
           "Shows a collection's options and size. Exits with 1 if the collection does not exist.",
       footer = {"", "Example:", "  quorate collection describe articles -o json"})
-  static final class Describe extends ClientCommand {
+  static final class CollectionDescribeCommand extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "Collection name.")
     private String name = "";
 
@@ -135,7 +135,7 @@ public final class CollectionCommand extends CommandGroup {
       name = "drop",
       description = "Deletes a collection and all its documents.",
       footer = {"", "Example:", "  quorate collection drop articles --yes"})
-  static final class Drop extends ClientCommand {
+  static final class CollectionDropCommand extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "Collection name.")
     private String name = "";
 
@@ -146,7 +146,8 @@ public final class CollectionCommand extends CommandGroup {
     protected int run(QuorateClient client) throws IOException {
       var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
-        Confirmation.require(terminal(), "This deletes " + Plural.of(documents, "document") + ".");
+        ConfirmationPrompt.require(
+            terminal(), "This deletes " + Plural.of(documents, "document") + ".");
       }
       var dropped = client.collection(name).drop();
       if (output().json()) output().document(DocumentParser.json(dropped));

@@ -39,21 +39,21 @@ import picocli.CommandLine.Parameters;
     name = "doc",
     description = "Reads, writes and searches documents.",
     subcommands = {
-      DocCommand.Insert.class,
-      DocCommand.Upsert.class,
-      DocCommand.Update.class,
-      DocCommand.Get.class,
-      DocCommand.Delete.class,
-      DocCommand.Query.class,
-      DocCommand.Search.class,
-      DocImport.class
+      DocCommand.DocInsertCommand.class,
+      DocCommand.DocUpsertCommand.class,
+      DocCommand.DocUpdateCommand.class,
+      DocCommand.DocGetCommand.class,
+      DocCommand.DocDeleteCommand.class,
+      DocCommand.DocQueryCommand.class,
+      DocCommand.DocSearchCommand.class,
+      DocImportCommand.class
     })
 public final class DocCommand extends CommandGroup {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
 
   /**
-   * The options that supply a vector. The vector can be given inline, read from a file, or
-   * computed as the embedding of a text.
+   * The options that supply a vector. The vector can be given inline, read from a file, or computed
+   * as the embedding of a text.
    */
   static final class VectorOption {
     @Option(
@@ -161,7 +161,7 @@ public final class DocCommand extends CommandGroup {
         "Example:",
         "  quorate doc insert articles a1 --vector '[0.1, 0.9]' --metadata '{\"lang\": \"en\"}'"
       })
-  static final class Insert extends Write {
+  static final class DocInsertCommand extends Write {
     @Override
     WriteDocumentsResult write(
         DocumentCollection target, Document document, boolean vectorSpecified) {
@@ -180,7 +180,7 @@ public final class DocCommand extends CommandGroup {
         "Example:",
         "  quorate doc upsert articles a1 --vector '[0.1, 0.9]' --metadata '{\"lang\": \"de\"}'"
       })
-  static final class Upsert extends Write {
+  static final class DocUpsertCommand extends Write {
     @Override
     WriteDocumentsResult write(
         DocumentCollection target, Document document, boolean vectorSpecified) {
@@ -204,7 +204,7 @@ public final class DocCommand extends CommandGroup {
         "Example:",
         "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft"
       })
-  static final class Update extends ClientCommand {
+  static final class DocUpdateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
@@ -238,7 +238,7 @@ public final class DocCommand extends CommandGroup {
       name = "get",
       description = "Prints a document as JSON. Exits with 1 if the document does not exist.",
       footer = {"", "Example:", "  quorate doc get articles a1"})
-  static final class Get extends ClientCommand {
+  static final class DocGetCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
@@ -266,7 +266,7 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc delete articles a1 a2",
         "  quorate doc delete articles --filter '{\"year\": {\"$lt\": 2000}}'"
       })
-  static final class Delete extends ClientCommand {
+  static final class DocDeleteCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
@@ -319,7 +319,7 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc query articles --filter '{\"lang\": \"en\", \"year\": {\"$gte\": 2020}}'",
         "  quorate doc query articles --order-by year --descending --limit 10 -o json"
       })
-  static final class Query extends ClientCommand {
+  static final class DocQueryCommand extends ClientCommand {
     @Parameters(paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
@@ -390,7 +390,7 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc search articles --vector '[0.1, 0.9]' -k 5 --filter '{\"lang\": \"en\"}'",
         "  quorate doc search pages --text 'leader \"step down\"'"
       })
-  static final class Search extends ClientCommand {
+  static final class DocSearchCommand extends ClientCommand {
     /**
      * The maximum number of metadata characters shown for each search result. Users can see the
      * full metadata with {@code doc get}.
@@ -512,7 +512,7 @@ public final class DocCommand extends CommandGroup {
       return idsOnly
           ? json
           : json.add("metadata", hit.document().metadata())
-              .add("excerpts", hit.highlights().stream().map(Search::json).toList());
+              .add("excerpts", hit.highlights().stream().map(DocSearchCommand::json).toList());
     }
 
     private static String id(SearchResult.Hit hit) {

@@ -45,8 +45,8 @@ interface DocumentSource extends Closeable {
   }
 
   /**
-   * Returns the file name and the line or row number of the most recently read document, for use
-   * in error messages.
+   * Returns the file name and the line or row number of the most recently read document, for use in
+   * error messages.
    */
   String position();
 
@@ -82,8 +82,8 @@ interface DocumentSource extends Closeable {
    * Opens a file of documents in the given format. If the format has no document IDs, the vectors
    * are given sequential IDs starting at 0.
    */
-  static DocumentSource open(Path file, Format format, ImportOptions options, boolean needsVectors)
-      throws IOException {
+  static DocumentSource open(
+      Path file, Format format, DocImportOptions options, boolean needsVectors) throws IOException {
     return format == Format.PARQUET
         ? new ParquetDocumentReader(file, options, needsVectors)
         : of(file.toString(), Files.newInputStream(file), format);

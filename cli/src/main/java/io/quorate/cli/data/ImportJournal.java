@@ -11,8 +11,8 @@ import java.util.Optional;
 
 /**
  * Records the progress of {@code kv import} in a file, so that an interrupted import can be
- * resumed. The file stores how many key-value pairs from the start of the input have been
- * imported, and a checksum of those pairs.
+ * resumed. The file stores how many key-value pairs from the start of the input have been imported,
+ * and a checksum of those pairs.
  */
 final class ImportJournal {
   /**
@@ -20,7 +20,7 @@ final class ImportJournal {
    * the input have been imported.
    *
    * @param checksum the checksum of the imported pairs, used to detect whether that part of the
-   * input has changed since
+   *     input has changed since
    */
   record Checkpoint(long pairs, long checksum) {}
 

@@ -9,23 +9,23 @@ import picocli.CommandLine.Command;
     name = "kv",
     description = "Reads and writes keys.",
     subcommands = {
-      KvPut.class,
-      KvGet.class,
-      KvDelete.class,
-      KvDeleteRange.class,
-      KvScan.class,
-      KvImport.class,
-      KvExport.class,
-      KvVerify.class
+      KvPutCommand.class,
+      KvGetCommand.class,
+      KvDeleteCommand.class,
+      KvDeleteRangeCommand.class,
+      KvScanCommand.class,
+      KvImportCommand.class,
+      KvExportCommand.class,
+      KvVerifyCommand.class
     })
 public final class KvCommand extends CommandGroup {
   /** Returns the command for {@code kv get KEY} with default options. */
   public static Subcommand get(String key) {
-    return new KvGet(key);
+    return new KvGetCommand(key);
   }
 
   /** Returns the command for {@code kv put KEY VALUE} with default options. */
   public static Subcommand put(String key, String value) {
-    return new KvPut(key, value);
+    return new KvPutCommand(key, value);
   }
 }

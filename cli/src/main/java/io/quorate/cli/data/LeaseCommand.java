@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
     name = "lease",
     description = "Manages leases, which give keys a time to live.",
     subcommands = {
-      LeaseCommand.Grant.class,
-      LeaseCommand.KeepAlive.class,
-      LeaseCommand.Revoke.class,
-      LeaseCommand.List.class
+      LeaseCommand.LeaseGrantCommand.class,
+      LeaseCommand.LeaseKeepAliveCommand.class,
+      LeaseCommand.LeaseRevokeCommand.class,
+      LeaseCommand.LeaseListCommand.class
     })
 public final class LeaseCommand extends CommandGroup {
 
@@ -35,7 +35,7 @@ public final class LeaseCommand extends CommandGroup {
       name = "grant",
       description = "Grants a lease and prints its ID.",
       footer = {"", "Example:", "  quorate lease grant 30s"})
-  static final class Grant extends ClientCommand {
+  static final class LeaseGrantCommand extends ClientCommand {
     @Parameters(
         paramLabel = "TTL",
         converter = DurationConverter.class,
@@ -60,7 +60,7 @@ public final class LeaseCommand extends CommandGroup {
       name = "keep-alive",
       description = "Renews a lease to its full time to live.",
       footer = {"", "Example:", "  quorate lease keep-alive 4711 --watch"})
-  static final class KeepAlive extends ClientCommand {
+  static final class LeaseKeepAliveCommand extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "Lease ID.")
     private long id;
 
@@ -86,7 +86,7 @@ public final class LeaseCommand extends CommandGroup {
       name = "revoke",
       description = "Revokes a lease and deletes its keys.",
       footer = {"", "Example:", "  quorate lease revoke 4711"})
-  static final class Revoke extends ClientCommand {
+  static final class LeaseRevokeCommand extends ClientCommand {
     @Parameters(paramLabel = "ID", description = "Lease ID.")
     private long id;
 
@@ -107,7 +107,7 @@ public final class LeaseCommand extends CommandGroup {
       name = "list",
       description = "Lists the leases.",
       footer = {"", "Example:", "  quorate lease list -o json"})
-  static final class List extends ClientCommand {
+  static final class LeaseListCommand extends ClientCommand {
     @Override
     protected int run(QuorateClient client) {
       var leases = client.leases().list();

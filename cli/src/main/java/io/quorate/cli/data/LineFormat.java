@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The formats that store one key-value pair per line. Every format round-trips arbitrary bytes. */
 enum LineFormat {
-  /** {@code KEY<tab>VALUE}, with special characters escaped by {@link TsvText}. */
+  /** {@code KEY<tab>VALUE}, with special characters escaped by {@link TsvEscaper}. */
   TSV {
     @Override
     KeyValueSource.Pair read(String file, long number, String line) {
-      return cells(file, number, line, TsvText::unescape);
+      return cells(file, number, line, TsvEscaper::unescape);
     }
 
     @Override
     String write(Bytes key, Bytes value) {
-      return TsvText.escape(key) + "\t" + TsvText.escape(value);
+      return TsvEscaper.escape(key) + "\t" + TsvEscaper.escape(value);
     }
   },
 
@@ -47,8 +47,8 @@ enum LineFormat {
     @Override
     KeyValueSource.Pair read(String file, long number, String line) throws IOException {
       try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
-        var key = new SetOnceField<Bytes>();
-        var value = new SetOnceField<Bytes>();
+        var key = new OptionalJsonField<Bytes>();
+        var value = new OptionalJsonField<Bytes>();
         var start = input.currentPosition();
         input.object(
             "a line",

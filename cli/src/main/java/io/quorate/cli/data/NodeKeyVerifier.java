@@ -40,8 +40,8 @@ final class NodeKeyVerifier implements AutoCloseable {
   /**
    * Creates a verifier for one node.
    *
-   * @param client a client that connects only to that node; the verifier closes the client when
-   * the verifier itself is closed
+   * @param client a client that connects only to that node; the verifier closes the client when the
+   *     verifier itself is closed
    */
   NodeKeyVerifier(String name, QuorateClient client, int window) {
     this.name = name;

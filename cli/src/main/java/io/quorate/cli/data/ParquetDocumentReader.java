@@ -99,7 +99,8 @@ final class ParquetDocumentReader implements DocumentSource {
    *
    * @param needsVectors whether a file without a vector column is rejected
    */
-  ParquetDocumentReader(Path path, ImportOptions options, boolean needsVectors) throws IOException {
+  ParquetDocumentReader(Path path, DocImportOptions options, boolean needsVectors)
+      throws IOException {
     LIBRARY_LOGGER.setLevel(Level.WARNING);
     this.name = path.toString();
     try {

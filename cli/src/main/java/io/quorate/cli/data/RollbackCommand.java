@@ -7,5 +7,9 @@ import picocli.CommandLine.Command;
 @Command(
     name = "rollback",
     description = "Inspects and replays writes that were rolled back.",
-    subcommands = {RollbackList.class, RollbackShow.class, RollbackReplay.class})
+    subcommands = {
+      RollbackListCommand.class,
+      RollbackShowCommand.class,
+      RollbackReplayCommand.class
+    })
 public final class RollbackCommand extends CommandGroup {}

@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Base class for commands that operate on rollbacks. A rollback is a set of writes that a node
- * removed from its log after a failover or restore and saved to a file. Replaying a rollback
- * writes that data to the cluster again. A command selects either one rollback by name or all
- * rollbacks that have not been replayed.
+ * removed from its log after a failover or restore and saved to a file. Replaying a rollback writes
+ * that data to the cluster again. A command selects either one rollback by name or all rollbacks
+ * that have not been replayed.
  */
 abstract class RollbackSubcommand extends ClientCommand {
   @Parameters(
@@ -38,7 +38,7 @@ abstract class RollbackSubcommand extends ClientCommand {
    * a warning for each rollback that may be missing some writes.
    *
    * @param includeReplayed whether to include rollbacks whose writes were already reapplied;
-   * relevant only if no rollback name is given
+   *     relevant only if no rollback name is given
    */
   final List<Rollback> selectRollbacks(QuorateClient client, boolean includeReplayed) {
     var all = client.replication().rollbacks();

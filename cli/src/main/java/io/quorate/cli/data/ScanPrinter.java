@@ -41,8 +41,8 @@ final class ScanPrinter {
   }
 
   /**
-   * Fetches pages until the requested number of keys is reached or no keys remain. One page may
-   * not be enough, because the server also limits the size of a page in bytes.
+   * Fetches pages until the requested number of keys is reached or no keys remain. One page may not
+   * be enough, because the server also limits the size of a page in bytes.
    */
   private void scanPages(Kv kv, @Nullable String page) {
     var limit = options.limit();

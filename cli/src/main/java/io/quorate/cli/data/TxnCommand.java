@@ -48,7 +48,7 @@ public final class TxnCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    var transaction = TransactionFile.parse(file.equals("-") ? "stdin" : file, text());
+    var transaction = TransactionJsonParser.parse(file.equals("-") ? "stdin" : file, text());
     var result = write.applyTo(client.kv()).transaction(transaction);
     var results = result.results().stream().map(OpResultJson::of).toList();
     if (output().json()) {

@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates each imported document against the collection's options before the document is sent.
  * Validating in the CLI gives better errors: the server would reject a whole batch and could not
- * report the position in the input file. The server also cannot detect a vector that was
- * mistakenly imported as metadata. Not thread-safe.
+ * report the position in the input file. The server also cannot detect a vector that was mistakenly
+ * imported as metadata. Not thread-safe.
  */
 final class ValidatingDocumentSource implements DocumentSource {
   private final DocumentSource source;
   private final CollectionOptions collection;
-  private final ImportOptions options;
+  private final DocImportOptions options;
   private long consumed;
   private long withoutVector;
 
   ValidatingDocumentSource(
-      DocumentSource source, CollectionOptions collection, ImportOptions options) {
+      DocumentSource source, CollectionOptions collection, DocImportOptions options) {
     this.source = source;
     this.collection = collection;
     this.options = options;

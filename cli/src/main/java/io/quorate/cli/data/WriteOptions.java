@@ -31,8 +31,8 @@ final class WriteOptions {
 
   /**
    * Returns a view of {@code kv} whose puts wait until they are committed, unless the user chose
-   * another write concern. {@code kv import} needs this because a resumed import skips
-   * acknowledged puts, and an uncommitted put can be lost in a failover.
+   * another write concern. {@code kv import} needs this because a resumed import skips acknowledged
+   * puts, and an uncommitted put can be lost in a failover.
    */
   Kv applyCommittedTo(Kv kv) {
     return kv.withWriteConcern(

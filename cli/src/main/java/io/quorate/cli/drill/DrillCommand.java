@@ -16,18 +16,18 @@ import picocli.CommandLine.Command;
 @Command(
     name = "drill",
     description = "Injects a fault, reverts it, and measures the effect on clients.",
-    subcommands = {DrillCommand.ListDrills.class, DrillRunCommand.class})
+    subcommands = {DrillCommand.DrillListCommand.class, DrillRunCommand.class})
 public final class DrillCommand extends CommandGroup {
 
   @Command(
       name = "list",
       description = "Lists the available drills.",
       footer = {"", "Example:", "  quorate drill list"})
-  static final class ListDrills extends Subcommand {
+  static final class DrillListCommand extends Subcommand {
     @Override
     public Integer call() {
       if (output().json()) {
-        output().document(Arrays.stream(Drill.values()).map(ListDrills::json).toList());
+        output().document(Arrays.stream(Drill.values()).map(DrillListCommand::json).toList());
         return ExitCode.OK;
       }
       var table = new Table("DRILL", "WORKS ON", "DESCRIPTION");

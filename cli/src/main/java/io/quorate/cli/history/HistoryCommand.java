@@ -7,5 +7,5 @@ import picocli.CommandLine.Command;
 @Command(
     name = "history",
     description = "Checks operation histories recorded by applications.",
-    subcommands = HistoryCheck.class)
+    subcommands = HistoryCheckCommand.class)
 public final class HistoryCommand extends CommandGroup {}

@@ -57,8 +57,8 @@ public final class AotTrainingCommands {
   }
 
   /**
-   * The entry point of the child JVM that runs the CLI commands while the ahead-of-time (AOT)
-   * cache is being recorded.
+   * The entry point of the child JVM that runs the CLI commands while the ahead-of-time (AOT) cache
+   * is being recorded.
    */
   static final class Recorded {
     private Recorded() {}

@@ -2,7 +2,7 @@ package io.quorate.cli.local;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.backup.BackupProgress;
+import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
 import io.quorate.cli.output.Plural;
 import io.quorate.harness.local.ClusterFile;
@@ -10,7 +10,7 @@ import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeProcess;
-import io.quorate.harness.text.ToolName;
+import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.RestoreJob;
@@ -157,7 +157,7 @@ public final class UpCommand extends Subcommand {
   }
 
   private void restore(LocalCluster cluster, String repository) throws IOException {
-    try (var progress = new BackupProgress(terminal())) {
+    try (var progress = new BackupProgressPrinter(terminal())) {
       var backups = BackupStore.open(repository, keyFile, progress);
       var backup = BackupSelector.latest(backups, output());
       new RestoreJob(backups, backup)
@@ -349,13 +349,13 @@ public final class UpCommand extends Subcommand {
     var dataOption = data.isDefault() ? "" : " --data " + file.directory();
     return "Try next:\n"
         + exportLine
-        + "  %s kv put user:1 Ada\n".formatted(ToolName.NAME)
-        + "  %s kv get user:1\n".formatted(ToolName.NAME)
-        + "  %s status\n".formatted(ToolName.NAME)
-        + "  %s kill n1".formatted(ToolName.NAME)
+        + "  %s kv put user:1 Ada\n".formatted(CliCommandName.NAME)
+        + "  %s kv get user:1\n".formatted(CliCommandName.NAME)
+        + "  %s status\n".formatted(CliCommandName.NAME)
+        + "  %s kill n1".formatted(CliCommandName.NAME)
         + dataOption
         + "\n"
-        + "  %s down".formatted(ToolName.NAME)
+        + "  %s down".formatted(CliCommandName.NAME)
         + dataOption
         + "\n";
   }

@@ -7,5 +7,5 @@ import picocli.CommandLine.Command;
 @Command(
     name = "recover",
     description = "Recovers a cluster that has permanently lost a majority of its voters.",
-    subcommands = {RecoverPlan.class, RecoverApply.class, RecoverVerify.class})
+    subcommands = {RecoverPlanCommand.class, RecoverApplyCommand.class, RecoverVerifyCommand.class})
 public final class RecoverCommand extends CommandGroup {}

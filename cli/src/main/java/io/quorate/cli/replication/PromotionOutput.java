@@ -9,16 +9,16 @@ import io.quorate.json.Json;
 import java.util.function.Supplier;
 
 /**
- * Prints the plan or the result of a replica promotion, a recovery from quorum loss, or a change
- * of the replication mode.
+ * Prints the plan or the result of a replica promotion, a recovery from quorum loss, or a change of
+ * the replication mode.
  */
 public final class PromotionOutput {
   private PromotionOutput() {}
 
   /**
    * Prints the promotion plan to stderr, runs the promotion and prints the result. If the cluster
-   * rejects the promotion, the plan is not repeated in the error message. In JSON mode, the plan
-   * is not printed in advance, so the error message keeps it.
+   * rejects the promotion, the plan is not repeated in the error message. In JSON mode, the plan is
+   * not printed in advance, so the error message keeps it.
    */
   public static void execute(
       Output output, PromotionResult plan, Supplier<PromotionResult> promotion) {

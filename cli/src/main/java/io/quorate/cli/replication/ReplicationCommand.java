@@ -8,13 +8,13 @@ import picocli.CommandLine.Command;
     name = "replication",
     description = "Monitors and manages replication.",
     subcommands = {
-      ReplicationStatus.class,
-      ReplicationReplicas.class,
-      ReplicationStats.class,
-      ReplicationConfigure.class,
-      ReplicationSetMode.class,
-      ReplicationPromote.class,
-      ReplicationResync.class,
-      ReplicationAutoFailover.class
+      ReplicationStatusCommand.class,
+      ReplicationReplicasCommand.class,
+      ReplicationStatsCommand.class,
+      ReplicationConfigureCommand.class,
+      ReplicationModeCommand.class,
+      ReplicationPromoteCommand.class,
+      ReplicationResyncCommand.class,
+      ReplicationAutoFailoverCommand.class
     })
 public final class ReplicationCommand extends CommandGroup {}

@@ -89,8 +89,8 @@ class DrillCommandsTest {
   }
 
   /**
-   * Recomputes the drill's timings from the recorded history of client operations, and asserts
-   * that they match the drill's JSON report.
+   * Recomputes the drill's timings from the recorded history of client operations, and asserts that
+   * they match the drill's JSON report.
    */
   private static void assertMatchesHistory(JsonDocument json) throws Exception {
     var injectedAt = (long) json.get("strikes.0.time_ns");

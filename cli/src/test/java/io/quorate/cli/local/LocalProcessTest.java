@@ -128,8 +128,8 @@ class LocalProcessTest {
   }
 
   /**
-   * The command line of a process can be unreadable while the launcher replaces itself with the
-   * JVM (exec). A node's process must therefore be identifiable by its start time alone.
+   * The command line of a process can be unreadable while the launcher replaces itself with the JVM
+   * (exec). A node's process must therefore be identifiable by its start time alone.
    */
   @Test
   void identifiesANodeByStartTimeWithoutItsCommandLine() throws Exception {

@@ -38,17 +38,17 @@ public final class SettingTables {
         key.description());
   }
 
-  private static <T> String formatDefault(Setting<T> key, DefaultValue<T> defaultValue) {
+  private static <T> String formatDefault(Setting<T> key, SettingDefault<T> defaultValue) {
     return switch (defaultValue) {
-      case DefaultValue.Required<T> _ -> "required";
-      case DefaultValue.Constant<T>(T value) -> print(key, value);
-      case DefaultValue.ByPreset<T>(T lan, T wan, T ci) ->
+      case SettingDefault.Required<T> _ -> "required";
+      case SettingDefault.Constant<T>(T value) -> print(key, value);
+      case SettingDefault.ByPreset<T>(T lan, T wan, T ci) ->
           print(key, lan)
               + (wan.equals(lan) ? "" : "; wan: " + print(key, wan))
               + (ci.equals(lan) ? "" : "; ci: " + print(key, ci));
-      case DefaultValue.ByRole<T>(DefaultValue<T> without, DefaultValue<T> with) ->
+      case SettingDefault.ByRole<T>(SettingDefault<T> without, SettingDefault<T> with) ->
           formatDefault(key, without) + "; with a role: " + formatDefault(key, with);
-      case DefaultValue.Derived<T> derived -> "from " + derived.description();
+      case SettingDefault.Derived<T> derived -> "from " + derived.description();
     };
   }
 

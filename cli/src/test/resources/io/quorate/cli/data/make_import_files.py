@@ -1,4 +1,4 @@
-"""Writes the files that DocImportTest reads. Needs pyarrow and numpy; run it in this directory."""
+"""Writes the files that DocImportCommandTest reads. Needs pyarrow and numpy; run it in this directory."""
 
 import datetime
 

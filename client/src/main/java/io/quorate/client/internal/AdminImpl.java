@@ -62,12 +62,12 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
 
   @Override
   public PromotionResult planRecovery() {
-    return new PromotionCalls(unary, timeout).send(recoveryRequest().setDryRun(true));
+    return new PromotionRequestSender(unary, timeout).send(recoveryRequest().setDryRun(true));
   }
 
   @Override
   public PromotionResult recover(DataLoss dataLoss) {
-    return new PromotionCalls(unary, timeout)
+    return new PromotionRequestSender(unary, timeout)
         .send(recoveryRequest().setAcceptLoss(dataLoss == DataLoss.ACCEPT));
   }
 

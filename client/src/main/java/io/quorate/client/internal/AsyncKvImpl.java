@@ -74,7 +74,7 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
 
   @Override
   public CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys) {
-    return run(RequestSizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -115,7 +115,8 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
   @Override
   public CompletableFuture<TransactionResult> transaction(Transaction transaction) {
     return run(
-        RequestSizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
+        RequestSizeEstimator.of(transaction),
+        scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override

@@ -24,7 +24,7 @@ final class Call {
   final long started = System.nanoTime();
 
   /** The attempts that are still awaiting a response, oldest first. */
-  final List<Attempt> pendingAttempts = new ArrayList<>(1);
+  final List<CallAttempt> pendingAttempts = new ArrayList<>(1);
 
   private final ArrayDeque<String> history = new ArrayDeque<>(0);
 
@@ -60,9 +60,7 @@ final class Call {
   /** The node that received the last attempt. The next attempt prefers a different node. */
   @Nullable Endpoint lastNode;
 
-  /**
-   * The time of this call's next timeout or retry check, in nanoseconds after {@link #started}.
-   */
+  /** The time of this call's next timeout or retry check, in nanoseconds after {@link #started}. */
   long dueAt;
 
   Call(Request request, CallScope scope) {
@@ -104,7 +102,7 @@ final class Call {
   }
 
   boolean mayHaveBeenSent() {
-    return uncertain || (isWrite() && pendingAttempts.stream().anyMatch(Attempt::isSent));
+    return uncertain || (isWrite() && pendingAttempts.stream().anyMatch(CallAttempt::isSent));
   }
 
   /** Assigns the call its session and sequence number. Must be called at most once. */

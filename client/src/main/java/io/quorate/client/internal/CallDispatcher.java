@@ -54,7 +54,7 @@ final class CallDispatcher implements Connection.Events {
   private final EndpointManager members;
   private final CallRouter router;
   private final SessionManager sessions;
-  private final SessionToken token;
+  private final SessionTokenTracker token;
   private final LostWriteCheck lostWrites;
   private final RetryPolicy retries = new RetryPolicy(System.nanoTime());
   private final ConcurrentLinkedQueue<Call> inbox = new ConcurrentLinkedQueue<>();
@@ -65,7 +65,10 @@ final class CallDispatcher implements Connection.Events {
   private boolean closed;
 
   CallDispatcher(
-      ClientSettings settings, ClientEventLoop loop, ChannelFactory channels, SessionToken token) {
+      ClientSettings settings,
+      ClientEventLoop loop,
+      ChannelFactory channels,
+      SessionTokenTracker token) {
     this.loop = loop;
     this.token = token;
     timer = new SharedTimer(loop, this::checkDueCalls);
@@ -221,7 +224,7 @@ final class CallDispatcher implements Connection.Events {
             ? thirdOfTimeout
             : Math.min(thirdOfTimeout, connection.node().roundTrip.timeoutNanos());
     var attemptTimeout = baseTimeout << Math.min(4, call.hedges);
-    var attempt = new Attempt(call, connection, now, attemptTimeout);
+    var attempt = new CallAttempt(call, connection, now, attemptTimeout);
     call.pendingAttempts.add(attempt);
     call.scope.countAttempt();
     call.lastNode = connection.node();
@@ -307,7 +310,7 @@ final class CallDispatcher implements Connection.Events {
    * Handles an attempt whose response is overdue by hedging: the request is also sent to another
    * node. The original attempt stays pending, and its response is still accepted.
    */
-  private void onOverdue(Call call, Attempt attempt, long now) {
+  private void onOverdue(Call call, CallAttempt attempt, long now) {
     var node = attempt.connection.node();
     var unresponsive = attempt.connection.lastReceivedNanos() - attempt.startNanos < 0;
     call.addHistory(
@@ -342,7 +345,7 @@ final class CallDispatcher implements Connection.Events {
   }
 
   @Override
-  public void onReply(Attempt attempt, Reply reply) {
+  public void onReply(CallAttempt attempt, Reply reply) {
     var call = attempt.call;
     var node = attempt.connection.node();
     var latency = attempt.connection.lastReceivedNanos() - attempt.sentNanos();
@@ -374,7 +377,7 @@ final class CallDispatcher implements Connection.Events {
   }
 
   @Override
-  public void onDown(Connection connection, String reason, List<Attempt> pending) {
+  public void onDown(Connection connection, String reason, List<CallAttempt> pending) {
     if (connection.node() == members.leader()) {
       lostWrites.onLeaderLost();
     }
@@ -399,7 +402,7 @@ final class CallDispatcher implements Connection.Events {
 
   // ---- errors
 
-  private void onError(Call call, Attempt attempt, Error error, boolean replicated) {
+  private void onError(Call call, CallAttempt attempt, Error error, boolean replicated) {
     call.addHistory(attempt.connection.node() + ": " + ErrorMapper.text(error));
     call.lastError = error;
     call.uncertain |= call.isWrite() && ErrorMapper.outcome(error) == Outcome.UNKNOWN;
@@ -424,7 +427,7 @@ final class CallDispatcher implements Connection.Events {
     }
   }
 
-  private boolean isRedirect(Call call, Attempt attempt, Error error) {
+  private boolean isRedirect(Call call, CallAttempt attempt, Error error) {
     var leader = members.leader();
     return error.getCode() == ErrorCode.NOT_LEADER
         && leader != null

@@ -75,8 +75,8 @@ final class CallRouter {
   }
 
   /**
-   * Picks the next node in round-robin order. Unless there is no alternative, skips the node of
-   * the previous attempt ({@code last}), unresponsive nodes, and nodes that do not serve reads.
+   * Picks the next node in round-robin order. Unless there is no alternative, skips the node of the
+   * previous attempt ({@code last}), unresponsive nodes, and nodes that do not serve reads.
    */
   private @Nullable Endpoint roundRobin(List<Endpoint> candidates, @Nullable Endpoint last) {
     if (candidates.isEmpty()) {

@@ -30,7 +30,7 @@ final class ChannelFactory {
    * The interceptor that adds the expected cluster ID and epoch to every gRPC call, so that nodes
    * of other clusters reject the call.
    */
-  final ClusterIdentity identity = new ClusterIdentity();
+  final ClusterIdentityInterceptor identity = new ClusterIdentityInterceptor();
 
   private final ClientEventLoop loop;
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();

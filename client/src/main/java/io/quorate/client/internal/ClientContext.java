@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientContext {
   /**
-   * The extra time after its deadline that a blocking call waits for the event loop to complete
-   * it. The event loop can run late on an overloaded machine.
+   * The extra time after its deadline that a blocking call waits for the event loop to complete it.
+   * The event loop can run late on an overloaded machine.
    */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -36,7 +36,7 @@ final class ClientContext {
   final ClientEventLoop loop;
   final ChannelFactory channels;
   final CallDispatcher calls;
-  final SessionToken token = new SessionToken();
+  final SessionTokenTracker token = new SessionTokenTracker();
 
   /** The number of open scans, which share one memory budget for their pages. */
   final AtomicInteger openScans = new AtomicInteger();

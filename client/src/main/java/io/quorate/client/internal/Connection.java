@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 
 /*
  * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
- * single request when the client is idle, and hundreds under load (see BatchPolicy).
+ * single request when the client is idle, and hundreds under load (see RequestBatchingPolicy).
  *
  * No request is passed to gRPC until the node has sent its first frame. A paused or hung node
  * still accepts connections, and once gRPC has a request, the client can no longer tell whether
@@ -55,25 +55,25 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
     void onTopology(Connection connection, Topology topology);
 
-    void onReply(Attempt attempt, Reply reply);
+    void onReply(CallAttempt attempt, Reply reply);
 
     /**
      * Called when the connection has closed. {@code pending} holds every attempt without a
      * response, whether or not it was sent.
      */
-    void onDown(Connection connection, String reason, List<Attempt> pending);
+    void onDown(Connection connection, String reason, List<CallAttempt> pending);
   }
 
   private final Endpoint node;
   private final ClientEventLoop loop;
   private final Events events;
-  private final ClusterIdentity identity;
+  private final ClusterIdentityInterceptor identity;
   private final ManagedChannel channel;
-  private final CallsInFlight unaryCallsInFlight = new CallsInFlight();
+  private final InFlightCallCounter unaryCallsInFlight = new InFlightCallCounter();
   private final Channel unaryChannel;
   private final ClientCall<ClientFrame, ServerFrame> stream;
-  private final ArrayDeque<Attempt> queue = new ArrayDeque<>();
-  private final Map<Long, Attempt> sent = new LinkedHashMap<>();
+  private final ArrayDeque<CallAttempt> queue = new ArrayDeque<>();
+  private final Map<Long, CallAttempt> sent = new LinkedHashMap<>();
   private long lastId;
   private boolean established;
   private boolean closed;
@@ -138,8 +138,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Returns whether the connection is unused, with no requests queued, in flight or about to
-   * start.
+   * Returns whether the connection is unused, with no requests queued, in flight or about to start.
    */
   boolean isIdle() {
     return queue.isEmpty()
@@ -153,7 +152,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     return lastReceivedNanos;
   }
 
-  void send(Attempt attempt) {
+  void send(CallAttempt attempt) {
     queue.addLast(attempt);
     hasQueuedRead |= !attempt.call.isWrite();
     if (!flushQueued) {
@@ -166,7 +165,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
    * Discards an attempt that is no longer needed because its call has completed. If the request is
    * still queued, it is never sent. If it was already sent, its response is ignored.
    */
-  void abandon(Attempt attempt) {
+  void abandon(CallAttempt attempt) {
     attempt.abandoned = true;
     if (attempt.isSent()) {
       sent.remove(attempt.id());
@@ -206,7 +205,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
    */
   private long batchDelayNanos() {
     var roundTrip = hasQueuedRead ? node.readRoundTrip : node.roundTrip;
-    return BatchPolicy.waitNanos(
+    return RequestBatchingPolicy.waitNanos(
         queue.size(), sent.size(), roundTrip.smoothed(), System.nanoTime() - lastFrame);
   }
 

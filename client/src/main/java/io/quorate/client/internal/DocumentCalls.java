@@ -110,8 +110,8 @@ record DocumentCalls(KvCalls kv, String name) {
   }
 
   /**
-   * Retries a conditional write until it succeeds or the deadline passes. Retrying is safe,
-   * because a write whose precondition failed has no effect.
+   * Retries a conditional write until it succeeds or the deadline passes. Retrying is safe, because
+   * a write whose precondition failed has no effect.
    */
   private static <T> CompletableFuture<T> retryConflict(
       CompletableFuture<T> write, Supplier<CompletableFuture<T>> retry) {

@@ -32,8 +32,8 @@ final class Endpoint {
   String id = "";
 
   /**
-   * Whether this address belongs to a known cluster member. False if it is only a seed address
-   * from the client's configuration.
+   * Whether this address belongs to a known cluster member. False if it is only a seed address from
+   * the client's configuration.
    */
   boolean member;
 

@@ -64,7 +64,7 @@ final class EndpointManager {
   private final Backoff ejectionBackoff = new Backoff(2_000, 5_000);
   private final Backoff redundantAddressBackoff = new Backoff(1_000, 60_000);
   private volatile Topology topology = NONE;
-  private final ReadableMembers rotation = new ReadableMembers();
+  private final TopologyMerger rotation = new TopologyMerger();
   private String leaderId = "";
   private long latestEpoch;
   private boolean started;
@@ -404,9 +404,8 @@ final class EndpointManager {
   }
 
   /**
-   * Removes the endpoints of former members, and seed addresses of nodes that are already
-   * reachable at their advertised address. Does nothing until the client is connected to at least
-   * one member.
+   * Removes the endpoints of former members, and seed addresses of nodes that are already reachable
+   * at their advertised address. Does nothing until the client is connected to at least one member.
    */
   private void dropUnusedEndpoints() {
     if (nodes.values().stream().noneMatch(node -> node.member && node.isUp())) {

@@ -37,7 +37,7 @@ record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
   PromotionResult run(List<NodeStatus> nodes, Consumer<Map<String, ResyncStatus>> progress) {
     try {
       copy(nodes, progress);
-      return new PromotionCalls(unary, timeout).send(request().setAcceptLoss(true));
+      return new PromotionRequestSender(unary, timeout).send(request().setAcceptLoss(true));
     } catch (QuorateException failure) {
       // Discard the downloaded backup only if the restore definitely did not happen. Otherwise the
       // nodes may still need it.

@@ -81,7 +81,7 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public MultiGetResult multiGet(List<Bytes> keys) {
-    return run(RequestSizes.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
+    return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }
 
   @Override
@@ -127,7 +127,8 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   @Override
   public TransactionResult transaction(Transaction transaction) {
     return run(
-        RequestSizes.of(transaction), scope -> kv.transaction(callOptions, transaction, scope));
+        RequestSizeEstimator.of(transaction),
+        scope -> kv.transaction(callOptions, transaction, scope));
   }
 
   @Override

@@ -27,8 +27,8 @@ final class LostWriteCheck {
   private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallDispatcher calls;
-  private final SessionToken token;
-  private final ClusterIdentity identity;
+  private final SessionTokenTracker token;
+  private final ClusterIdentityInterceptor identity;
   private final List<Call> held = new ArrayList<>();
 
   /** The highest Raft term that any node has reported. */
@@ -40,7 +40,8 @@ final class LostWriteCheck {
    */
   private @Nullable ConsistencyToken leaderLostAt;
 
-  LostWriteCheck(CallDispatcher calls, SessionToken token, ClusterIdentity identity) {
+  LostWriteCheck(
+      CallDispatcher calls, SessionTokenTracker token, ClusterIdentityInterceptor identity) {
     this.calls = calls;
     this.token = token;
     this.identity = identity;
@@ -180,8 +181,8 @@ final class LostWriteCheck {
   }
 
   /**
-   * Returns whether the error is permanent, meaning that the calls waiting for the lost-write
-   * check would fail with the same error.
+   * Returns whether the error is permanent, meaning that the calls waiting for the lost-write check
+   * would fail with the same error.
    */
   private static boolean isPermanent(@Nullable Throwable cause) {
     return !(cause instanceof EpochChangedException)

@@ -43,20 +43,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the client's operations to a Jepsen-style history for consistency checking, using a
- * {@link Recorder}. Each key is modeled as a register.
+ * Writes the client's operations to a Jepsen-style history for consistency checking, using a {@link
+ * Recorder}. Each key is modeled as a register.
  *
  * <ul>
- * <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with a
- * version precondition records the expected version and, if it is rejected, the actual version.
- * <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
- * at any time.
- * <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
- * branch is known, either branch may have run.
- * <li>An operation that was not applied is recorded as {@code fail}, as is every failed read. An
- * unknown outcome, a put acknowledged before commit, and an internal error are recorded as {@code
- * info} (indeterminate). A write that did not meet its write concern is {@code ok}, because it
- * remains applied.
+ *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
+ *       a version precondition records the expected version and, if it is rejected, the actual
+ *       version.
+ *   <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
+ *       at any time.
+ *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
+ *       branch is known, either branch may have run.
+ *   <li>An operation that was not applied is recorded as {@code fail}, as is every failed read. An
+ *       unknown outcome, a put acknowledged before commit, and an internal error are recorded as
+ *       {@code info} (indeterminate). A write that did not meet its write concern is {@code ok},
+ *       because it remains applied.
  * </ul>
  */
 final class OperationRecorder implements AutoCloseable {

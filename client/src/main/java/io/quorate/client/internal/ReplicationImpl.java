@@ -77,13 +77,13 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
 
   @Override
   public PromotionResult planPromotion(String node) {
-    return new PromotionCalls(unary, timeout)
+    return new PromotionRequestSender(unary, timeout)
         .send(PromotionRequest.newBuilder().setNode(node).setDryRun(true));
   }
 
   @Override
   public PromotionResult promote(String node, DataLoss dataLoss) {
-    return new PromotionCalls(unary, timeout)
+    return new PromotionRequestSender(unary, timeout)
         .send(
             PromotionRequest.newBuilder()
                 .setNode(node)
@@ -93,7 +93,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
 
   @Override
   public PromotionResult setAutoFailover(boolean on) {
-    return new PromotionCalls(unary, timeout)
+    return new PromotionRequestSender(unary, timeout)
         .send(
             PromotionRequest.newBuilder()
                 .setLeaderSelection(on ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED));
@@ -101,7 +101,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
 
   @Override
   public PromotionResult setMode(String mode, int syncQuorum, DataLoss dataLoss) {
-    return new PromotionCalls(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
+    return new PromotionRequestSender(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
         .send(
             PromotionRequest.newBuilder()
                 .setMode(mode)
@@ -118,18 +118,18 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   }
 
   /** Returns the rollbacks of all reachable nodes, newest first. */
-  private List<RollbackFiles> listRollbacks() {
+  private List<RemoteRollbackFiles> listRollbacks() {
     var nodes = status().replicas().stream().map(NodeStatus::address);
     var addresses = Stream.concat(unary.addresses().stream(), nodes).distinct().toList();
-    var found = new TreeMap<String, RollbackFiles>();
+    var found = new TreeMap<String, RemoteRollbackFiles>();
     QuorateException last = null;
     var anyResponded = false;
     for (var address : addresses) {
       try {
-        for (var entry : RollbackFiles.list(unary, address, timeout)) {
+        for (var entry : RemoteRollbackFiles.list(unary, address, timeout)) {
           found.put(
               entry.getNode() + "/" + entry.getName(),
-              new RollbackFiles(unary, address, entry, timeout));
+              new RemoteRollbackFiles(unary, address, entry, timeout));
         }
         anyResponded = true;
       } catch (QuorateException e) {
@@ -144,7 +144,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
     // Sort the saved sets of rolled-back writes newest first. If two sets contain the same key,
     // the newer value must be replayed first.
     return found.values().stream()
-        .sorted(Comparator.comparing(RollbackFiles::rollback, BY_END.reversed()))
+        .sorted(Comparator.comparing(RemoteRollbackFiles::rollback, BY_END.reversed()))
         .toList();
   }
 

@@ -35,7 +35,7 @@ final class RequestEncoder {
     return 0;
   }
 
-  static io.quorate.proto.v1.Request request(Attempt attempt, long now) {
+  static io.quorate.proto.v1.Request request(CallAttempt attempt, long now) {
     var request = io.quorate.proto.v1.Request.newBuilder().setId(attempt.id());
     var call = attempt.call;
     var timeoutMs = timeoutMs(call.scope.deadline() - now);

@@ -16,8 +16,8 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns whether a retry could succeed after this error. Even a write with an unknown outcome
-   * is safe to retry, because the server deduplicates retries by their sequence number.
+   * Returns whether a retry could succeed after this error. Even a write with an unknown outcome is
+   * safe to retry, because the server deduplicates retries by their sequence number.
    */
   static boolean shouldRetry(Call call, ErrorCode code) {
     return switch (code) {

@@ -53,8 +53,8 @@ final class RollbackReplay {
   private record Compared(RolledBackRecord lost, long modifyIndex, ChangeHeader origin) {}
 
   private final KvImpl kv;
-  private final RollbackFiles files;
-  private final ReplayConflicts conflicts;
+  private final RemoteRollbackFiles files;
+  private final ReplayConflictDetector conflicts;
 
   /**
    * The rolled-back records that also appear in another node's longer copy of the same lost log
@@ -84,11 +84,11 @@ final class RollbackReplay {
    * @param kv a client view that reads with linearizable consistency
    * @param all the sets of rolled-back writes on all reachable nodes, newest first
    */
-  RollbackReplay(KvImpl kv, Rollback rollback, List<RollbackFiles> all) {
+  RollbackReplay(KvImpl kv, Rollback rollback, List<RemoteRollbackFiles> all) {
     this.kv = kv;
     this.files = find(rollback, all);
     var own = files.rollback();
-    conflicts = new ReplayConflicts(own);
+    conflicts = new ReplayConflictDetector(own);
     files.records(conflicts::addRecord);
     commonIndex = own.getIndex();
     // A term of 0 means that an older Quorate version wrote the rollback file.
@@ -118,7 +118,7 @@ final class RollbackReplay {
     }
   }
 
-  private static RollbackFiles find(Rollback rollback, List<RollbackFiles> all) {
+  private static RemoteRollbackFiles find(Rollback rollback, List<RemoteRollbackFiles> all) {
     return all.stream()
         .filter(entry -> entry.rollback().getName().equals(rollback.name()))
         .filter(entry -> entry.rollback().getNode().equals(rollback.node()))
@@ -147,8 +147,8 @@ final class RollbackReplay {
   }
 
   /**
-   * Reapplies the rolled-back writes. Returns the records that were skipped even though they
-   * differ from the cluster's current data.
+   * Reapplies the rolled-back writes. Returns the records that were skipped even though they differ
+   * from the cluster's current data.
    */
   List<RolledBackRecord> replay(boolean allowUnverified) {
     var skipped = new ArrayList<RolledBackRecord>();

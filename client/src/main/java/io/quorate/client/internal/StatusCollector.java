@@ -88,8 +88,8 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   /**
-   * Merges the status reports of several nodes. Selects the most authoritative report, normally
-   * the leader's, among those from the same cluster as the first report. Adds a warning for each
+   * Merges the status reports of several nodes. Selects the most authoritative report, normally the
+   * leader's, among those from the same cluster as the first report. Adds a warning for each
    * disagreement between the reports.
    */
   static ClusterStatus merge(List<ClusterStatus> views) {

@@ -13,7 +13,7 @@ import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
-import io.quorate.status.DerivedStatus;
+import io.quorate.status.ClusterStatusSummarizer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,7 +30,8 @@ public final class StatusDecoder {
   static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus reply) {
     // During a rolling upgrade, the reply can come from an older server that omits the status
     // summary. In that case, compute the summary on the client.
-    var status = reply.hasSummary() ? reply : DerivedStatus.addTo(reply.toBuilder()).build();
+    var status =
+        reply.hasSummary() ? reply : ClusterStatusSummarizer.addTo(reply.toBuilder()).build();
     var nodes = status.getNodesList().stream().map(StatusDecoder::node).toList();
     return new ClusterStatus(
         status.getCluster(),

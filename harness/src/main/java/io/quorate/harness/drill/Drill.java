@@ -5,10 +5,10 @@ import io.quorate.harness.fault.DrainFault;
 import io.quorate.harness.fault.Fault;
 import io.quorate.harness.fault.GracefulStopFault;
 import io.quorate.harness.fault.KillFault;
-import io.quorate.harness.fault.LeaderTransfer;
+import io.quorate.harness.fault.LeaderTransferFault;
 import io.quorate.harness.fault.PartitionFault;
 import io.quorate.harness.fault.PauseFault;
-import io.quorate.harness.fault.Switchover;
+import io.quorate.harness.fault.SwitchoverFault;
 import io.quorate.harness.fault.WipeFault;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -30,7 +30,7 @@ public enum Drill {
   STEP_DOWN(
       false,
       "Makes the leader step down in favor of the best candidate.",
-      context -> List.of(LeaderTransfer.toBestCandidate(context.leader(), context.admin()))),
+      context -> List.of(LeaderTransferFault.toBestCandidate(context.leader(), context.admin()))),
   FOLLOWER_KILL(
       true,
       "Kills a follower (SIGKILL), then restarts it.",
@@ -60,13 +60,14 @@ public enum Drill {
       false,
       "Transfers leadership to a random follower.",
       context ->
-          List.of(new LeaderTransfer(context.leader(), context.anyFollower(), context.admin()))),
+          List.of(
+              new LeaderTransferFault(context.leader(), context.anyFollower(), context.admin()))),
   PROMOTE(
       false,
       "Promotes a replica while the primary is running (primary-replica mode only).",
       context ->
           List.of(
-              new Switchover(
+              new SwitchoverFault(
                   context.leader(),
                   context.anyFollower(),
                   context.promotionUnsupportedReason(),

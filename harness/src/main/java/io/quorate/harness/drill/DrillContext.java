@@ -5,7 +5,7 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Replication;
 import io.quorate.harness.fault.Fault;
-import io.quorate.harness.fault.PrimaryKill;
+import io.quorate.harness.fault.PrimaryKillFault;
 import io.quorate.harness.local.LocalCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +60,8 @@ public record DrillContext(
   }
 
   Fault primaryKill(int times) {
-    return new PrimaryKill(leader(), times, promotionUnsupportedReason(), local(), replication);
+    return new PrimaryKillFault(
+        leader(), times, promotionUnsupportedReason(), local(), replication);
   }
 
   static boolean hasPrimary(ClusterStatus status) {

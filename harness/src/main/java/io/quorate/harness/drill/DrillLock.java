@@ -10,8 +10,8 @@ import java.time.Instant;
 
 /**
  * Ensures that only one drill (fault-injection test) runs against a cluster at a time. Two
- * simultaneous faults can cause an outage even if the cluster tolerates each one alone. The lock
- * is a key with a lease, stored in the cluster itself. It therefore also excludes drills on other
+ * simultaneous faults can cause an outage even if the cluster tolerates each one alone. The lock is
+ * a key with a lease, stored in the cluster itself. It therefore also excludes drills on other
  * machines, and it expires if the drill process is killed.
  */
 public final class DrillLock implements AutoCloseable {

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
  * history file.
  *
  * @param violations the violations and inconclusive results reported by the consistency checkers;
- * empty if the history is linearizable
+ *     empty if the history is linearizable
  */
 record DrillMeasurements(
     List<ProbeWrite> probes,
-    WriteGaps gaps,
+    WriteAckIntervals gaps,
     RecoveryTimes firstWrites,
     RequestCounts requests,
     WriteAudit audit,
@@ -33,7 +33,7 @@ record DrillMeasurements(
     var probes = ProbeWrite.of(history, probeKey);
     return new DrillMeasurements(
         probes,
-        WriteGaps.of(probes, faults.getFirst().atNanos()),
+        WriteAckIntervals.of(probes, faults.getFirst().atNanos()),
         RecoveryTimes.of(history, faults),
         RequestCounts.of(history),
         WriteAudit.of(history),

@@ -14,15 +14,14 @@ import java.util.Optional;
  *
  * @param elections the elections that the cluster recorded during the drill, newest first
  * @param replays the results of reapplying writes that a failover rolled back, which can happen
- * with asynchronous replication
- * @param errors the problems that occurred while running the drill itself, such as a failed
- * cleanup
+ *     with asynchronous replication
+ * @param errors the problems that occurred while running the drill itself, such as a failed cleanup
  */
 public record DrillReport(
     Drill drill,
     long seed,
     Duration maxGap,
-    Timestamp startTime,
+    ClockReadingPair startTime,
     List<InjectedFault> faults,
     List<Long> undoneAtNanos,
     List<Election> elections,
@@ -51,8 +50,8 @@ public record DrillReport(
   }
 
   /**
-   * Returns how many milliseconds the cluster took to detect the leader's failure. Returns empty
-   * if there was no election or the new leader could not measure the time.
+   * Returns how many milliseconds the cluster took to detect the leader's failure. Returns empty if
+   * there was no election or the new leader could not measure the time.
    */
   Optional<Long> detectedMs() {
     return election().flatMap(election -> election.timing().detected()).map(Duration::toMillis);

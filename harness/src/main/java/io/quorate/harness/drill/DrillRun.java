@@ -53,9 +53,7 @@ public final class DrillRun {
   /** How long the drill waits at startup for the cluster to become healthy. */
   private static final Duration INITIAL_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
-  /**
-   * How long the drill waits between faults for the cluster to become ready for the next fault.
-   */
+  /** How long the drill waits between faults for the cluster to become ready for the next fault. */
   private static final Duration NEXT_FAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
@@ -89,7 +87,7 @@ public final class DrillRun {
   private final ClusterHealth health;
   private final CleanupStack cleanup = new CleanupStack();
   private final String prefix = "quorate-drill/" + UUID.randomUUID() + "/";
-  private final Timestamp startTime = Timestamp.now();
+  private final ClockReadingPair startTime = ClockReadingPair.now();
   private final List<InjectedFault> injectedFaults = new ArrayList<>();
   private final List<Long> undoneAt = new ArrayList<>();
   private final List<RollbackReplayResult> replays = new ArrayList<>();
@@ -210,8 +208,8 @@ public final class DrillRun {
   }
 
   /**
-   * Reapplies the writes that a failover rolled back because the old primary had not yet
-   * replicated them. This method must run before the drill deletes its keys.
+   * Reapplies the writes that a failover rolled back because the old primary had not yet replicated
+   * them. This method must run before the drill deletes its keys.
    */
   private void replay() {
     try {
@@ -333,9 +331,9 @@ public final class DrillRun {
   }
 
   /**
-   * Verifies that every acknowledged write lost in a failover appears in a rollback file, where
-   * the old primary saves the writes that it discards. The writes are compared individually,
-   * because equal counts would not prove that the right writes were saved.
+   * Verifies that every acknowledged write lost in a failover appears in a rollback file, where the
+   * old primary saves the writes that it discards. The writes are compared individually, because
+   * equal counts would not prove that the right writes were saved.
    */
   private void checkRollbackFiles(History history) throws IOException {
     var saved = new HashSet<WriteAudit.Put>();

@@ -163,8 +163,8 @@ final class DrillWorkload {
 
   /**
    * Runs a request and ignores any failure. Failures are expected while a fault is active, and the
-   * client records them in the operation history. If a write's outcome is unknown, its operation
-   * ID is saved so that the outcome can be queried later.
+   * client records them in the operation history. If a write's outcome is unknown, its operation ID
+   * is saved so that the outcome can be queried later.
    */
   private void ignoringFailure(Runnable call) {
     try {

@@ -9,9 +9,9 @@ import java.util.OptionalLong;
  * @param wasLeader whether the node was the leader at that time
  * @param newLeader whether a new leader is needed before writes can be acknowledged again
  * @param atNanos the injection time, on the monotonic clock that also timestamps the recorded
- * client operations
+ *     client operations
  * @param promotedNanos the time at which the drill requested the promotion of a replica after the
- * fault, on the same clock
+ *     fault, on the same clock
  */
 public record InjectedFault(
     String node, boolean wasLeader, boolean newLeader, long atNanos, OptionalLong promotedNanos) {

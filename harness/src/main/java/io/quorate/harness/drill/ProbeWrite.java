@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One recorded write of the availability probe. The probe is a client thread that repeatedly
- * writes a single key to measure when the cluster accepts writes.
+ * One recorded write of the availability probe. The probe is a client thread that repeatedly writes
+ * a single key to measure when the cluster accepts writes.
  *
  * @param endNanos the time of the response, or the start time of the next write if no response
- * arrived
+ *     arrived
  */
 record ProbeWrite(long invokedNanos, long endNanos, boolean acknowledged) {
 

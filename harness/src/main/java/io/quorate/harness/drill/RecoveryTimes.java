@@ -12,7 +12,7 @@ import java.util.Optional;
  * resumed when a write that started after the fault is acknowledged.
  *
  * @param all one acknowledgment time per fault, in nanoseconds on the clock that timestamps the
- * recorded operations; an element is empty if no write was acknowledged after the fault
+ *     recorded operations; an element is empty if no write was acknowledged after the fault
  */
 record RecoveryTimes(List<Optional<Long>> all) {
   RecoveryTimes {
@@ -53,6 +53,6 @@ record RecoveryTimes(List<Optional<Long>> all) {
       if (at.isEmpty()) return Optional.empty();
       worst = Math.max(worst, at.get() - faults.get(i).atNanos());
     }
-    return Optional.of(MillisConversion.of(worst));
+    return Optional.of(NanosToMillis.of(worst));
   }
 }

@@ -59,14 +59,14 @@ public final class ReportJson {
               .add("time_ns", fault.atNanos())
               .add(
                   "first_write_ms",
-                  first.map(at -> MillisConversion.of(at - fault.atNanos())).orElse(null));
+                  first.map(at -> NanosToMillis.of(at - fault.atNanos())).orElse(null));
       fault
           .promotedNanos()
           .ifPresent(
               requestedAt ->
                   fields.add(
                       "promotion_ms",
-                      first.map(at -> MillisConversion.of(at - requestedAt)).orElse(null)));
+                      first.map(at -> NanosToMillis.of(at - requestedAt)).orElse(null)));
       all.add(fields);
     }
     return all;

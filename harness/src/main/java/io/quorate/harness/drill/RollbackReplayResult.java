@@ -13,7 +13,7 @@ import java.util.Map;
  * The result of reapplying the writes that a failover rolled back.
  *
  * @param skipped the number of keys and documents that were not restored, for example because they
- * have been overwritten since
+ *     have been overwritten since
  */
 record RollbackReplayResult(Rollback rollback, int skipped) {
   /**

@@ -85,7 +85,7 @@ final class TimelineChart {
     var gaps = report.measurements().gaps();
     var shadedFrom = Math.max(SHADED_FROM_MS, SHADED_TIMES_P50 * gaps.p50Ms());
     for (var gap : gaps.all()) {
-      var ms = MillisConversion.of(gap.nanos());
+      var ms = NanosToMillis.of(gap.nanos());
       if (ms < shadedFrom) continue;
       var x = x(gap.fromNanos());
       parts.add(

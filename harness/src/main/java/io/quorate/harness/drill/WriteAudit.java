@@ -13,14 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts acknowledged writes that were lost, and writes that were applied more than once. The
- * audit relies on a key's version being equal to the number of writes applied to the key. Each key
- * must therefore be absent initially, never be deleted, and be read after its last write.
+ * Counts acknowledged writes that were lost, and writes that were applied more than once. The audit
+ * relies on a key's version being equal to the number of writes applied to the key. Each key must
+ * therefore be absent initially, never be deleted, and be read after its last write.
  *
  * @param lost the number of acknowledged writes that were lost; a write is lost if the final read
- * finds no key, an older version, or a different value at the write's version
+ *     finds no key, an older version, or a different value at the write's version
  * @param duplicated the number of version increments beyond those that acknowledged writes and
- * writes with an unknown outcome can account for
+ *     writes with an unknown outcome can account for
  */
 record WriteAudit(long lost, long duplicated) {
 

@@ -10,8 +10,8 @@ import java.util.Optional;
 
 /**
  * A Linux cgroup (v2) that lets nftables rules match packets by the process that sent them. A
- * socket opened by a process in the cgroup stays associated with the cgroup permanently. The
- * cgroup sets no resource limits.
+ * socket opened by a process in the cgroup stays associated with the cgroup permanently. The cgroup
+ * sets no resource limits.
  */
 final class ControlGroup {
   /** The directory against which {@code nft} resolves cgroup paths. */

@@ -26,7 +26,7 @@ public final class DiskStallFault implements Fault {
   private final LocalCluster cluster;
   private final List<Path> outputFiles;
   private @Nullable Path frozen;
-  private @Nullable RecoveryWatchdog watchdog;
+  private @Nullable FaultRevertWatchdog watchdog;
 
   /**
    * Creates a disk stall for a node of a local cluster.
@@ -159,7 +159,7 @@ public final class DiskStallFault implements Fault {
   public void prepare() throws IOException {
     var point = MountInfo.of(cluster.node(node).data(), MountInfo.all()).orElseThrow().point();
     frozen = point;
-    watchdog = RecoveryWatchdog.start(fsfreeze() + " -u '" + point + "'", maxDuration());
+    watchdog = FaultRevertWatchdog.start(fsfreeze() + " -u '" + point + "'", maxDuration());
   }
 
   @Override

@@ -24,8 +24,8 @@ public interface Fault {
   void inject() throws Exception;
 
   /**
-   * Returns the {@link System#nanoTime} at which {@link #inject} first asked the cluster to
-   * promote a replica to primary. Returns empty if this fault involves no promotion.
+   * Returns the {@link System#nanoTime} at which {@link #inject} first asked the cluster to promote
+   * a replica to primary. Returns empty if this fault involves no promotion.
    */
   default OptionalLong promotedNanos() {
     return OptionalLong.empty();
@@ -56,8 +56,8 @@ public interface Fault {
   }
 
   /**
-   * Returns how long the drill waits for writes to resume under this fault. When this time
-   * expires, the drill reverts the fault anyway.
+   * Returns how long the drill waits for writes to resume under this fault. When this time expires,
+   * the drill reverts the fault anyway.
    */
   default Duration maxDuration() {
     return Duration.ofSeconds(30);

@@ -36,8 +36,8 @@ record MountInfo(Path point, String device, String type) {
 
   /**
    * Returns the mount that contains {@code path}. If mounts are nested, the innermost one is
-   * returned. If several share a mount point, the most recent one is returned, because it hides
-   * the others.
+   * returned. If several share a mount point, the most recent one is returned, because it hides the
+   * others.
    */
   static Optional<MountInfo> of(Path path, List<MountInfo> all) {
     return all.reversed().stream()

@@ -45,7 +45,7 @@ public final class PartitionFault implements Fault {
   private final String table;
   private @Nullable ControlGroup isolatedGroup;
   private @Nullable ControlGroup peerGroup;
-  private @Nullable RecoveryWatchdog watchdog;
+  private @Nullable FaultRevertWatchdog watchdog;
   private Set<TcpConnections.End> blocked = Set.of();
 
   /** Creates a partition that isolates the node from all other nodes. */
@@ -61,8 +61,8 @@ public final class PartitionFault implements Fault {
    * Creates a partition that isolates the node from the given peers.
    *
    * @param peers the names of the peers
-   * @param maxDuration how long the partition is expected to last at most; if it lasts much
-   * longer, a separate watchdog process removes it, even if this process has exited
+   * @param maxDuration how long the partition is expected to last at most; if it lasts much longer,
+   *     a separate watchdog process removes it, even if this process has exited
    */
   public PartitionFault(
       String node, List<String> peers, Duration maxDuration, LocalCluster cluster) {
@@ -127,7 +127,7 @@ public final class PartitionFault implements Fault {
     nodeCgroup.add(root, pid(cluster.node(node)));
     for (var other : otherNodes()) peerCgroup.add(root, pid(other));
     watchdog =
-        RecoveryWatchdog.start(
+        FaultRevertWatchdog.start(
             "%s delete table inet %s; %s; %s"
                 .formatted(nft(), table, nodeCgroup.deleteCommands(), peerCgroup.deleteCommands()),
             maxDuration());

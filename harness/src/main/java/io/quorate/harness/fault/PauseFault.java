@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class PauseFault implements Fault {
   private final String node;
   private final LocalCluster cluster;
-  private @Nullable RecoveryWatchdog watchdog;
+  private @Nullable FaultRevertWatchdog watchdog;
 
   public PauseFault(String node, LocalCluster cluster) {
     this.node = node;
@@ -29,7 +29,7 @@ public final class PauseFault implements Fault {
   @Override
   public void prepare() throws IOException {
     watchdog =
-        RecoveryWatchdog.start(
+        FaultRevertWatchdog.start(
             "kill -CONT " + cluster.process(cluster.node(node)).pid(), maxDuration());
   }
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A closed-loop load generator. It simulates a fixed number of callers, which are spread over the
  * client connections and each keep one operation outstanding. A caller has no thread of its own.
- * Its next operation is sent by the thread that completed the previous one, or after a pause if
- * the previous one failed.
+ * Its next operation is sent by the thread that completed the previous one, or after a pause if the
+ * previous one failed.
  */
 final class ClosedLoopGenerator implements LoadGenerator {
   private final LoadRecorder recorder;
@@ -41,7 +41,7 @@ final class ClosedLoopGenerator implements LoadGenerator {
     var random = new SplittableRandom(plan.seed());
     var values = new ValueGenerator(plan.valueSize(), random);
     for (var i = 0; i < count; i++) {
-      var choices = new RandomChoices(plan, values, random.split());
+      var choices = new RandomOperationSender(plan, values, random.split());
       callers.add(new Caller(targets.get(i % targets.size()), choices));
     }
     idle = new CountDownLatch(count);
@@ -76,12 +76,12 @@ final class ClosedLoopGenerator implements LoadGenerator {
    */
   private final class Caller implements Runnable, BiConsumer<Object, Throwable> {
     private final LoadTarget target;
-    private final RandomChoices choices;
+    private final RandomOperationSender choices;
     private final AtomicInteger turns = new AtomicInteger();
     private OperationKind kind = OperationKind.PUT;
     private long startNanos;
 
-    Caller(LoadTarget target, RandomChoices choices) {
+    Caller(LoadTarget target, RandomOperationSender choices) {
       this.target = target;
       this.choices = choices;
     }

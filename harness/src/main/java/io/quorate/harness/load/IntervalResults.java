@@ -12,7 +12,7 @@ import org.HdrHistogram.Histogram;
 record IntervalResults(
     long from,
     long to,
-    PerOperationKind<Histogram> latencies,
+    OperationKindMap<Histogram> latencies,
     Map<FailureCategory, Long> failures,
     long notSent,
     long oldestFailure) {

@@ -6,8 +6,8 @@ import org.HdrHistogram.Histogram;
 
 /** Accumulates the results of several sampling intervals. Not thread-safe. */
 final class IntervalTotals {
-  private final PerOperationKind<Histogram> latencies =
-      PerOperationKind.create(LoadRecorder::histogram);
+  private final OperationKindMap<Histogram> latencies =
+      OperationKindMap.create(LoadRecorder::histogram);
   private final Map<FailureCategory, Long> failures = new HashMap<>();
   private long notSent;
   private long nanos;

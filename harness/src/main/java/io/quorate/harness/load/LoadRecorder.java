@@ -28,8 +28,8 @@ final class LoadRecorder {
   private static final OperationFailure NO_VALUE = new OperationFailure("NOT_FOUND", false);
 
   private final Clock clock;
-  private final PerOperationKind<Recorder> latencies =
-      PerOperationKind.create(() -> new Recorder(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS));
+  private final OperationKindMap<Recorder> latencies =
+      OperationKindMap.create(() -> new Recorder(MAX_LATENCY_NANOS, SIGNIFICANT_DIGITS));
   private final Map<FailureCategory, LongAdder> failures = new ConcurrentHashMap<>();
   private final LongAccumulator oldestFailure = new LongAccumulator(Long::min, Long.MAX_VALUE);
   private final LongAdder notSent = new LongAdder();

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 
 /** The throughput, latency and error statistics of a load test. */
 public final class LoadReport {
-  private final RunResult result;
+  private final LoadStopReason result;
   private final List<OperationKind> kinds;
   private final IntervalTotals measured;
   private final IntervalTotals late;
@@ -17,7 +17,7 @@ public final class LoadReport {
   private final List<PerSecondSample> perSecond;
 
   LoadReport(
-      RunResult result,
+      LoadStopReason result,
       List<OperationKind> kinds,
       IntervalTotals measured,
       IntervalTotals late,
@@ -33,7 +33,7 @@ public final class LoadReport {
     this.perSecond = List.copyOf(perSecond);
   }
 
-  public RunResult result() {
+  public LoadStopReason result() {
     return result;
   }
 
@@ -42,7 +42,7 @@ public final class LoadReport {
    * was unresponsive when the test ended.
    */
   public boolean partial() {
-    return result != RunResult.DONE;
+    return result != LoadStopReason.DONE;
   }
 
   /**

@@ -45,7 +45,7 @@ public final class LoadRun {
    * The warm-up time, measurement time and call timeout of a load test.
    *
    * @param callTimeout the time after which a client fails an operation that has received no
-   * response
+   *     response
    */
   public record Times(int warmUpSeconds, int seconds, Duration callTimeout) {}
 
@@ -121,17 +121,17 @@ public final class LoadRun {
         seconds);
   }
 
-  private RunResult measure(
+  private LoadStopReason measure(
       long startNanos, CountDownLatch interruption, Consumer<PerSecondSample> progress)
       throws InterruptedException {
     var totalSeconds = times.warmUpSeconds() + times.seconds();
     for (var number = 1; number <= totalSeconds; number++) {
       var interrupted = clock.await(interruption, startNanos + number * SECOND);
       progress.accept(sample(number));
-      if (interrupted) return RunResult.INTERRUPTED;
-      if (streak.nanos(clock.nanos()) >= failureTimeoutNanos()) return RunResult.UNANSWERED;
+      if (interrupted) return LoadStopReason.INTERRUPTED;
+      if (streak.nanos(clock.nanos()) >= failureTimeoutNanos()) return LoadStopReason.UNANSWERED;
     }
-    return RunResult.DONE;
+    return LoadStopReason.DONE;
   }
 
   private PerSecondSample sample(int number) {
@@ -160,17 +160,17 @@ public final class LoadRun {
 
   /**
    * Returns the final result of the load test. If all operations were failing when the test ended,
-   * the store may be reported as unresponsive. The failures must have lasted at least half the
-   * call timeout, so that a few quick rejections at the end do not count.
+   * the store may be reported as unresponsive. The failures must have lasted at least half the call
+   * timeout, so that a few quick rejections at the end do not count.
    */
-  private RunResult verdict(RunResult result, IntervalTotals totals) {
-    if (result != RunResult.DONE) return result;
+  private LoadStopReason verdict(LoadStopReason result, IntervalTotals totals) {
+    if (result != LoadStopReason.DONE) return result;
     var unresponsive = streak.nanos(clock.nanos()) >= times.callTimeout().toNanos() / 2;
     var noSuccesses = kinds.stream().allMatch(kind -> totals.operations(kind) == 0);
     var failed = !totals.failures().isEmpty() || !late.failures().isEmpty();
     return unresponsive || generator.unfinished() > 0 || (noSuccesses && failed)
-        ? RunResult.UNANSWERED
-        : RunResult.DONE;
+        ? LoadStopReason.UNANSWERED
+        : LoadStopReason.DONE;
   }
 
   /** Tracks how long all operations have been failing. Not thread-safe. */

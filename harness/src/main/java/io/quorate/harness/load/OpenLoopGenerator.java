@@ -24,7 +24,7 @@ final class OpenLoopGenerator implements LoadGenerator {
   private final SendSchedule.Open schedule;
   private final LoadRecorder recorder;
   private final Clock clock;
-  private final RandomChoices choices;
+  private final RandomOperationSender choices;
   private final Thread thread =
       Thread.ofPlatform().daemon().name("bench-pace").unstarted(this::send);
 
@@ -52,7 +52,7 @@ final class OpenLoopGenerator implements LoadGenerator {
     this.recorder = recorder;
     this.clock = clock;
     var random = new SplittableRandom(plan.seed());
-    choices = new RandomChoices(plan, new ValueGenerator(plan.valueSize(), random), random);
+    choices = new RandomOperationSender(plan, new ValueGenerator(plan.valueSize(), random), random);
   }
 
   @Override

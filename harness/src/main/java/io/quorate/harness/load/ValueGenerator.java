@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
  */
 final class ValueGenerator {
   /**
-   * The range of offsets at which a value can start in the pool of random bytes. The range is
-   * small so that the pool fits in the CPU cache alongside other data.
+   * The range of offsets at which a value can start in the pool of random bytes. The range is small
+   * so that the pool fits in the CPU cache alongside other data.
    */
   private static final int SPREAD_BYTES = 128 << 10;
 

@@ -8,10 +8,10 @@
  * io.quorate.harness.load.LoadReport}.
  *
  * <p>{@code ClosedLoopGenerator} or {@code OpenLoopGenerator} draws an operation from {@code
- * RandomChoices} and sends it to a target. The thread that completes the future records the latency
- * in {@code LoadRecorder} without locking and, in a closed loop, sends the caller's next operation.
- * There is no thread per caller. Once a second, the thread that runs the test takes an {@code
- * IntervalResults} from the recorder and adds it to the {@code IntervalTotals}.
+ * RandomOperationSender} and sends it to a target. The thread that completes the future records the
+ * latency in {@code LoadRecorder} without locking and, in a closed loop, sends the caller's next
+ * operation. There is no thread per caller. Once a second, the thread that runs the test takes an
+ * {@code IntervalResults} from the recorder and adds it to the {@code IntervalTotals}.
  *
  * <p>Throughput counts the operations that completed within the measurement period. Operations
  * still in flight at its end are awaited and count toward latencies and errors, because omitting

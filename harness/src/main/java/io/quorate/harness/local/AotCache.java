@@ -24,8 +24,8 @@ public final class AotCache {
 
   /**
    * Writes the checksum file that lists the hashes of the jars from which an ahead-of-time (AOT)
-   * cache is built. Call this method while {@code cache} is being recorded from {@code jar} and
-   * its libraries.
+   * cache is built. Call this method while {@code cache} is being recorded from {@code jar} and its
+   * libraries.
    */
   public static void writeChecksums(Path jar, String cache) throws IOException {
     var directory = jar.toAbsolutePath().resolveSibling("");
@@ -65,8 +65,7 @@ public final class AotCache {
 
   /**
    * Verifies that the jars still match the hashes recorded for the ahead-of-time (AOT) cache. Runs
-   * {@code sha256sum}, because a freshly started JVM would need about 100 ms to compute the
-   * hashes.
+   * {@code sha256sum}, because a freshly started JVM would need about 100 ms to compute the hashes.
    */
   private static boolean verify(Path cache) {
     try {

@@ -3,7 +3,7 @@ package io.quorate.harness.local;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.TcpConnections;
-import io.quorate.harness.text.ToolName;
+import io.quorate.harness.text.CliCommandName;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +74,7 @@ public final class LocalCluster {
                     "there is no local cluster in "
                         + directory
                         + "; start one with `%s up`, or use --data to specify another directory"
-                            .formatted(ToolName.NAME)));
+                            .formatted(CliCommandName.NAME)));
   }
 
   public ClusterFile file() {
@@ -121,7 +121,7 @@ public final class LocalCluster {
             () ->
                 HarnessException.failed(
                     node.name()
-                        + " is not running; start it with `%s start ".formatted(ToolName.NAME)
+                        + " is not running; start it with `%s start ".formatted(CliCommandName.NAME)
                         + node.name()
                         + "`"));
   }
@@ -141,7 +141,7 @@ public final class LocalCluster {
     start(started);
     file.save();
     try {
-      var dead = new ClusterReadiness(this, timeout).await();
+      var dead = new ClusterReadinessWaiter(this, timeout).await();
       if (dead.isPresent()) {
         stop(started, GRACE);
         throw dead.get().failure(file.settings());
@@ -160,7 +160,10 @@ public final class LocalCluster {
       throw HarnessException.failed(
           "no node in %s has data, and %s is false; to create a new, empty cluster, run `%s down --wipe --data %s` first"
               .formatted(
-                  file.directory(), ClusterFile.ALLOW_BOOTSTRAP, ToolName.NAME, file.directory()));
+                  file.directory(),
+                  ClusterFile.ALLOW_BOOTSTRAP,
+                  CliCommandName.NAME,
+                  file.directory()));
     }
   }
 
@@ -204,7 +207,7 @@ public final class LocalCluster {
       if (NodeProcess.isPaused(running.get())) {
         throw HarnessException.failed(
             "%s is paused; use `%s resume %s` to resume it"
-                .formatted(node.name(), ToolName.NAME, node.name()));
+                .formatted(node.name(), CliCommandName.NAME, node.name()));
       }
       return false;
     }

@@ -82,8 +82,8 @@ public final class NodeConfigFile {
   }
 
   /**
-   * Returns whether starting the node would bootstrap a second cluster. This happens if the node
-   * is the only initial voter and has lost its data while other nodes still have theirs.
+   * Returns whether starting the node would bootstrap a second cluster. This happens if the node is
+   * the only initial voter and has lost its data while other nodes still have theirs.
    */
   static boolean wouldBootstrapSecondCluster(ClusterFile cluster, LocalNode node) {
     return voters(cluster).equals(List.of(node))

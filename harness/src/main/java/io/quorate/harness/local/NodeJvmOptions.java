@@ -23,9 +23,9 @@ public final class NodeJvmOptions {
    * <p>Without these variables, glibc keeps a malloc arena of up to 64 MiB for every thread, and
    * RocksDB has many threads. glibc also returns the memory of each write batch (one or two
    * megabytes) to the kernel, which must zero the pages again for the next batch. In addition, the
-   * variables make glibc request huge pages in large increments, because page faults on small
-   * pages slow down startup. If the musl C library is not installed, another variable tells
-   * RocksDB so, which saves RocksDB from spawning three processes to find out.
+   * variables make glibc request huge pages in large increments, because page faults on small pages
+   * slow down startup. If the musl C library is not installed, another variable tells RocksDB so,
+   * which saves RocksDB from spawning three processes to find out.
    */
   public static final Map<String, String> ENVIRONMENT = environment();
 

@@ -92,9 +92,9 @@ public final class NodeProcess {
   }
 
   /**
-   * Returns whether the process belongs to the node, judging by the process's start time or
-   * command line. The command line alone is not enough, because it can be empty or truncated while
-   * {@code setsid} replaces itself with the JVM.
+   * Returns whether the process belongs to the node, judging by the process's start time or command
+   * line. The command line alone is not enough, because it can be empty or truncated while {@code
+   * setsid} replaces itself with the JVM.
    */
   private static boolean belongsTo(LocalNode node, ProcessHandle process) {
     if (isZombie(process.pid())) return false;

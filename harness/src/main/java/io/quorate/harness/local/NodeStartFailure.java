@@ -2,7 +2,7 @@ package io.quorate.harness.local;
 
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.os.LogFile;
-import io.quorate.harness.text.ToolName;
+import io.quorate.harness.text.CliCommandName;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -24,7 +24,7 @@ record NodeStartFailure(LocalNode node) {
             + (settings.isEmpty()
                 ? ""
                 : "\nIf a setting caused this, remove it with `"
-                    + ToolName.NAME
+                    + CliCommandName.NAME
                     + " up --unset KEY`. Current settings: "
                     + String.join(", ", new TreeMap<>(settings).keySet())));
   }

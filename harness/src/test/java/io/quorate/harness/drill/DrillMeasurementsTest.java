@@ -33,8 +33,7 @@ class DrillMeasurementsTest {
     history.ok(1, "n1", 0, 10).ok(2, "n1", 11, 20).ok(3, "n2", 21, 320).ok(4, "n2", 321, 330);
     var gaps = measure(leaderFaultAt(25)).gaps();
     assertEquals(
-        List.of(300L, 10L),
-        gaps.all().stream().map(gap -> MillisConversion.of(gap.nanos())).toList());
+        List.of(300L, 10L), gaps.all().stream().map(gap -> NanosToMillis.of(gap.nanos())).toList());
     assertEquals(300, gaps.maxMs());
     assertEquals(10, gaps.p50Ms());
   }

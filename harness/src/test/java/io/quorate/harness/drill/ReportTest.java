@@ -44,7 +44,7 @@ class ReportTest {
         Drill.LEADER_KILL,
         42,
         Duration.ofMillis(maxGapMs),
-        new Timestamp(0, NOON),
+        new ClockReadingPair(0, NOON),
         faults,
         List.of(1_305_000_000L),
         List.of(election),

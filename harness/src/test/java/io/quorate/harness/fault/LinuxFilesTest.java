@@ -73,9 +73,9 @@ class LinuxFilesTest {
     var undone = directory.resolve("undone");
     var watched = new ProcessBuilder("/bin/sleep", "60").start();
     var watchdog =
-        RecoveryWatchdog.start("touch " + undone, Duration.ofSeconds(30), watched.toHandle());
+        FaultRevertWatchdog.start("touch " + undone, Duration.ofSeconds(30), watched.toHandle());
     var released =
-        RecoveryWatchdog.start(
+        FaultRevertWatchdog.start(
             "touch " + directory.resolve("never"), Duration.ofSeconds(30), watched.toHandle());
     assertTrue(watchdog.isAlive() && released.isAlive());
     released.release();

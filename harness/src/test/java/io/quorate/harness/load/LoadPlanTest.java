@@ -75,7 +75,7 @@ class LoadPlanTest {
     var target = new RecordingTarget();
     var random = new SplittableRandom(seed);
     var plan = new LoadPlan(new KeySpace("bench/", 8), 16, 0.25, seed);
-    var choices = new RandomChoices(plan, new ValueGenerator(16, random), random);
+    var choices = new RandomOperationSender(plan, new ValueGenerator(16, random), random);
     for (var i = 0; i < 1_000; i++) {
       assertTrue(choices.send(choices.kind(), target).isDone());
     }

@@ -4,8 +4,8 @@ package io.quorate.server.api;
  * Identifies the sender of a request.
  *
  * @param name the name that the client supplied, or its address if it supplied none. A forwarded
- * request keeps the original client's name if that is known, and otherwise has the name of the
- * forwarding node
+ *     request keeps the original client's name if that is known, and otherwise has the name of the
+ *     forwarding node
  */
 public record Caller(Origin origin, String name) {
   /** The source of a request: a client, another node that forwards it, or this node itself. */

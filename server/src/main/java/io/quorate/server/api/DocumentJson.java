@@ -91,9 +91,9 @@ public final class DocumentJson {
   }
 
   /**
-   * Stores a JSON decimal number in a protobuf value, and rejects numbers that would lose
-   * precision as a double. A number with more than 17 significant digits is accepted only if its
-   * digits match the exact value of a double.
+   * Stores a JSON decimal number in a protobuf value, and rejects numbers that would lose precision
+   * as a double. A number with more than 17 significant digits is accepted only if its digits match
+   * the exact value of a double.
    */
   private static void setDecimal(Value.Builder value, BigDecimal decimal) {
     double nearest = decimal.doubleValue();

@@ -29,8 +29,8 @@ public interface ReadApi {
   }
 
   /**
-   * Opens a scan that reads all pages from the same snapshot. The caller fetches the pages one at
-   * a time and must close the scan.
+   * Opens a scan that reads all pages from the same snapshot. The caller fetches the pages one at a
+   * time and must close the scan.
    */
   CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context);
 

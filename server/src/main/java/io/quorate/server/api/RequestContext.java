@@ -6,12 +6,13 @@ import java.time.Duration;
  * The context of a request: its deadline, its caller and its memory reservation.
  *
  * @param memory tracks the memory that the request uses; the gRPC or HTTP server releases the
- * reservation once the reply is sent
+ *     reservation once the reply is sent
  */
-public record RequestContext(Deadline deadline, Caller caller, RequestMemory.Reservation memory) {
+public record RequestContext(
+    Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory) {
   /** Creates a context without a memory limit. */
   public RequestContext(Deadline deadline, Caller caller) {
-    this(deadline, caller, RequestMemory.unlimited());
+    this(deadline, caller, RequestMemoryLimiter.unlimited());
   }
 
   /** Returns a context for a request that this node makes itself. */

@@ -2,8 +2,8 @@ package io.quorate.server.backup;
 
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
 import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.CheckpointSource;
 import io.quorate.server.replication.snapshot.Manifest;
 import io.quorate.server.replication.snapshot.ManifestFile;
 import io.quorate.server.replication.snapshot.StagedCheckpoint;
@@ -40,7 +40,7 @@ public final class BackupJob {
       DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
   private final BackupStore store;
-  private final CheckpointSource source;
+  private final CheckpointDownloadClient source;
   private final Options options;
   private final Throttle throttle;
 
@@ -78,11 +78,11 @@ public final class BackupJob {
   }
 
   /** Prepares a manual backup with the repository's current key and no rate limit. */
-  public BackupJob(BackupStore store, CheckpointSource source) {
+  public BackupJob(BackupStore store, CheckpointDownloadClient source) {
     this(store, source, new Options(false, false, 0));
   }
 
-  public BackupJob(BackupStore store, CheckpointSource source, Options options) {
+  public BackupJob(BackupStore store, CheckpointDownloadClient source, Options options) {
     this.store = store;
     this.options = options;
     this.throttle = new Throttle(options.bytesPerSecond());
@@ -112,8 +112,8 @@ public final class BackupJob {
     }
   }
 
-  private Catalog checkedCatalog() throws IOException {
-    Catalog catalog = store.catalog();
+  private BackupCatalog checkedCatalog() throws IOException {
+    BackupCatalog catalog = store.catalog();
     if (!options.changeKey()) {
       store.requireKey(catalog);
     }
@@ -251,7 +251,7 @@ public final class BackupJob {
       long copied)
       throws IOException {
     // Check the catalog again, because another backup to the same bucket may have finished.
-    Catalog catalog = checkedCatalog();
+    BackupCatalog catalog = checkedCatalog();
     Instant now = Instant.now();
     var backup =
         new BackupManifest(
@@ -304,7 +304,7 @@ public final class BackupJob {
    * Returns a unique backup ID, appending a counter if another backup has the same timestamp and
    * index.
    */
-  private static String unusedId(Catalog catalog, String base) {
+  private static String unusedId(BackupCatalog catalog, String base) {
     List<String> used = catalog.backups().stream().map(CatalogEntry::id).toList();
     String id = base;
     for (int counter = 2; used.contains(id); counter++) {
@@ -318,14 +318,15 @@ public final class BackupJob {
    * backed-up state, so it is correct even if a restore was never recorded in the repository's
    * catalog.
    */
-  private static Timeline timeline(String groupId, StateVerification verification, long sequence)
-      throws IOException {
-    Timeline current = Timeline.of(groupId, verification.history());
+  private static BackupTimeline timeline(
+      String groupId, StateVerification verification, long sequence) throws IOException {
+    BackupTimeline current = BackupTimeline.of(groupId, verification.history());
     if (verification.origin().isEmpty()) {
       return current;
     }
-    Timeline origin =
-        BackupManifest.parse(verification.origin().array(), CatalogEntry.FORMAT, Timeline.class);
+    BackupTimeline origin =
+        BackupManifest.parse(
+            verification.origin().array(), CatalogEntry.FORMAT, BackupTimeline.class);
     // The cluster may have been restored from another repository with higher sequence numbers.
     return origin.followedBy(current, Math.min(origin.startSequence(), sequence));
   }

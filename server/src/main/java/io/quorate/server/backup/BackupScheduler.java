@@ -7,7 +7,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.transport.peer.BackupSource;
+import io.quorate.server.transport.peer.BackupSnapshotDownloader;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -32,9 +32,8 @@ import org.slf4j.LoggerFactory;
  * interval.
  *
  * <p>Every node runs a scheduler, without coordination. The nodes use staggered delays, and the
- * leader's is the longest. Usually the first node creates the backup, and the others then find
- * that no backup is due. The work runs on one thread; {@link #status} may be called from any
- * thread.
+ * leader's is the longest. Usually the first node creates the backup, and the others then find that
+ * no backup is due. The work runs on one thread; {@link #status} may be called from any thread.
  */
 public final class BackupScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -100,7 +99,7 @@ public final class BackupScheduler implements AutoCloseable {
     public BackupJob.Result run(
         BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException {
-      try (var node = new BackupSource()) {
+      try (var node = new BackupSnapshotDownloader()) {
         return new BackupJob(store, node, options).run(source);
       }
     }
@@ -217,7 +216,7 @@ public final class BackupScheduler implements AutoCloseable {
           "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
               .formatted(config.repository(), config.repository()));
     }
-    Catalog catalog = repository.catalog();
+    BackupCatalog catalog = repository.catalog();
     repository.requireKey(catalog);
     if (!isDue(repository, catalog, nodeState)) {
       return;
@@ -239,7 +238,7 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  private boolean isDue(BackupStore repository, Catalog catalog, NodeState nodeState)
+  private boolean isDue(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
       throws IOException {
     Instant now = clock.instant();
     CatalogEntry found = findLatest(repository, catalog, nodeState, now);
@@ -259,7 +258,7 @@ public final class BackupScheduler implements AutoCloseable {
    * null if there is none.
    */
   private @Nullable CatalogEntry findLatest(
-      BackupStore repository, Catalog catalog, NodeState nodeState, Instant now)
+      BackupStore repository, BackupCatalog catalog, NodeState nodeState, Instant now)
       throws IOException {
     List<CatalogEntry> candidates =
         catalog.backups().stream()
@@ -285,12 +284,12 @@ public final class BackupScheduler implements AutoCloseable {
    * repository. It also happens if a test restore made the running cluster appear to have been
    * replaced.
    */
-  private static boolean hasWrongTimeline(Catalog catalog, NodeState nodeState) {
-    Catalog.Cluster cluster = catalog.cluster(nodeState.group().groupId()).orElseThrow();
+  private static boolean hasWrongTimeline(BackupCatalog catalog, NodeState nodeState) {
+    BackupCatalog.Cluster cluster = catalog.cluster(nodeState.group().groupId()).orElseThrow();
     CatalogEntry head = cluster.head();
     boolean missedEpoch =
         TermHistory.epochOf(head.term()) < nodeState.group().epoch()
-            && Catalog.last(catalog.timeline(cluster))
+            && BackupCatalog.last(catalog.timeline(cluster))
                 .filter(backup -> !nodeState.contains(backup))
                 .isPresent();
     return missedEpoch || catalog.isReplacedProvisionally(cluster);

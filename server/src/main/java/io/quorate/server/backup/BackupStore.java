@@ -69,7 +69,7 @@ public final class BackupStore {
       boolean abandoned,
       boolean formerKey,
       String problem) {
-    private boolean isKnownToFollow(Catalog.Unknown other) {
+    private boolean isKnownToFollow(BackupCatalog.Unknown other) {
       return entry != null && !other.mayBeNewerThan(entry);
     }
 
@@ -127,8 +127,8 @@ public final class BackupStore {
   }
 
   /**
-   * Returns a view of this store whose error messages about the encryption key tell the operator
-   * to fix the named node's configuration.
+   * Returns a view of this store whose error messages about the encryption key tell the operator to
+   * fix the named node's configuration.
    */
   public BackupStore onNode(String name) {
     return new BackupStore(repository, progress, name);
@@ -146,25 +146,24 @@ public final class BackupStore {
     return catalogStore;
   }
 
-  Catalog catalog() throws IOException {
+  BackupCatalog catalog() throws IOException {
     return catalogStore.load();
   }
 
   /**
-   * Returns the ID of the encryption key that the repository was opened with, or an empty string
-   * if no key was given.
+   * Returns the ID of the encryption key that the repository was opened with, or an empty string if
+   * no key was given.
    */
   String keyId() {
     return keyId;
   }
-
 
   /** Lists all backups, oldest first. Checks that their objects exist, but does not read them. */
   public List<Listed> list() throws IOException {
     return list(catalog());
   }
 
-  List<Listed> list(Catalog catalog) throws IOException {
+  List<Listed> list(BackupCatalog catalog) throws IOException {
     SortedMap<String, Long> objects = repository.list(BackupManifest.OBJECTS);
     List<Listed> found = new ArrayList<>();
     boolean hasCurrentKey = currentKey(catalog).equals(keyId);
@@ -172,8 +171,10 @@ public final class BackupStore {
       boolean formerKey = hasCurrentKey && !entry.keyId().equals(keyId);
       listed(entry, catalog.isAbandoned(entry), formerKey, objects).ifPresent(found::add);
     }
-    for (Catalog.Unknown unknown :
-        catalog.unknown().stream().sorted(Comparator.comparing(Catalog.Unknown::id)).toList()) {
+    for (BackupCatalog.Unknown unknown :
+        catalog.unknown().stream()
+            .sorted(Comparator.comparing(BackupCatalog.Unknown::id))
+            .toList()) {
       int position = found.size();
       while (position > 0 && found.get(position - 1).isKnownToFollow(unknown)) {
         position--;
@@ -187,8 +188,7 @@ public final class BackupStore {
   }
 
   /**
-   * Reads the manifest of one backup. Returns empty if a concurrent prune has deleted the
-   * manifest.
+   * Reads the manifest of one backup. Returns empty if a concurrent prune has deleted the manifest.
    */
   private Optional<Listed> listed(
       CatalogEntry entry, boolean abandoned, boolean formerKey, Map<String, Long> objects)
@@ -214,7 +214,7 @@ public final class BackupStore {
     return parseManifest(entry.manifest(), repository.read(entry.manifest()));
   }
 
-  private RequestException problem(Catalog.Unknown unknown) {
+  private RequestException problem(BackupCatalog.Unknown unknown) {
     return unknown.otherKey()
         ? RequestException.refused(
             "backup " + unknown.id() + " " + mismatch(unknown.encrypted() ? UNKNOWN_KEY : ""))
@@ -262,14 +262,13 @@ public final class BackupStore {
     return "";
   }
 
-
   /**
    * Checks that the repository was opened with its current key, which is the key of the most
    * recently written backup.
    *
    * @throws RequestException REFUSED if the key is missing, unexpected or different
    */
-  void requireKey(Catalog catalog) {
+  void requireKey(BackupCatalog catalog) {
     String current = currentKey(catalog);
     if (!current.equals(keyId)) {
       throw RequestException.refused(
@@ -278,8 +277,8 @@ public final class BackupStore {
     }
   }
 
-  private String currentKey(Catalog catalog) {
-    Optional<CatalogEntry> last = Catalog.last(catalog.backups());
+  private String currentKey(BackupCatalog catalog) {
+    Optional<CatalogEntry> last = BackupCatalog.last(catalog.backups());
     if (last.isPresent() && last.get().sequence() > 0) {
       return last.get().keyId();
     }
@@ -287,9 +286,9 @@ public final class BackupStore {
     // warning. An unencrypted backup that follows encrypted ones therefore does not prove that
     // encryption was turned off deliberately.
     return catalog.unknown().stream()
-        .filter(Catalog.Unknown::otherKey)
+        .filter(BackupCatalog.Unknown::otherKey)
         .filter(other -> keyId.isEmpty() || last.map(other::mayBeNewerThan).orElse(true))
-        .max(Comparator.comparing(Catalog.Unknown::id))
+        .max(Comparator.comparing(BackupCatalog.Unknown::id))
         .map(other -> other.encrypted() ? UNKNOWN_KEY : "")
         .orElse(keyId);
   }
@@ -314,20 +313,19 @@ public final class BackupStore {
         .formatted(keyId.isEmpty() ? ", but no key was given" : other);
   }
 
-
   /**
    * Returns the latest backup on the current timeline (the cluster's history, excluding writes
    * discarded by restores). If that backup is unusable, this method fails rather than silently
    * losing writes by returning an older one.
    *
    * @throws RequestException NOT_FOUND if there is no backup; DATA_CORRUPT if the backup cannot be
-   * restored; REFUSED if it needs another encryption key, or if several clusters are using the
-   * repository
+   *     restored; REFUSED if it needs another encryption key, or if several clusters are using the
+   *     repository
    */
   public BackupManifest newest() throws IOException {
-    Catalog catalog = catalog();
+    BackupCatalog catalog = catalog();
     Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
-    for (Catalog.Unknown unknown : catalog.unknown()) {
+    for (BackupCatalog.Unknown unknown : catalog.unknown()) {
       if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
         throw problem(unknown);
       }
@@ -343,7 +341,7 @@ public final class BackupStore {
    */
   public BackupManifest newestOnTimeline(String description, Predicate<CatalogEntry> filter)
       throws IOException {
-    Catalog catalog = catalog();
+    BackupCatalog catalog = catalog();
     return restorable(
         catalog, latestOnTimeline(catalog, filter), description + " on the current timeline");
   }
@@ -356,10 +354,13 @@ public final class BackupStore {
    */
   public BackupManifest newest(String description, Predicate<CatalogEntry> filter)
       throws IOException {
-    Catalog catalog = catalog();
+    BackupCatalog catalog = catalog();
     return restorable(
         catalog,
-        catalog.backups().stream().sorted(Catalog.BY_INDEX.reversed()).filter(filter).findFirst(),
+        catalog.backups().stream()
+            .sorted(BackupCatalog.BY_INDEX.reversed())
+            .filter(filter)
+            .findFirst(),
         description);
   }
 
@@ -368,7 +369,7 @@ public final class BackupStore {
    * restore or a forced promotion later discarded.
    */
   public List<String> abandonedSince(BackupManifest backup) throws IOException {
-    Catalog catalog = catalog();
+    BackupCatalog catalog = catalog();
     return catalog.backups().stream()
         .dropWhile(entry -> !entry.id().equals(backup.id()))
         .skip(1)
@@ -377,7 +378,8 @@ public final class BackupStore {
         .toList();
   }
 
-  private Optional<CatalogEntry> latestOnTimeline(Catalog catalog, Predicate<CatalogEntry> filter) {
+  private Optional<CatalogEntry> latestOnTimeline(
+      BackupCatalog catalog, Predicate<CatalogEntry> filter) {
     requireReadable(catalog);
     List<CatalogEntry> candidates =
         catalog.active().stream()
@@ -395,14 +397,14 @@ public final class BackupStore {
                       .sorted()
                       .collect(Collectors.joining(" or --id "))));
     }
-    return Catalog.last(candidates);
+    return BackupCatalog.last(candidates);
   }
 
   /**
    * Throws DATA_CORRUPT if the most recent catalog entry cannot be read. That entry may record a
    * restore, so without it the latest valid backup cannot be determined.
    */
-  static void requireReadable(Catalog catalog) {
+  static void requireReadable(BackupCatalog catalog) {
     if (!catalog.problem().isEmpty()) {
       throw RequestException.corrupt(
           "the current timeline is unknown because %s. Choose a backup with --id, or create a new one"
@@ -411,7 +413,7 @@ public final class BackupStore {
   }
 
   private BackupManifest restorable(
-      Catalog catalog, Optional<CatalogEntry> chosen, String description) throws IOException {
+      BackupCatalog catalog, Optional<CatalogEntry> chosen, String description) throws IOException {
     if (chosen.isPresent()) {
       return requireObjects(readManifest(chosen.get()));
     }
@@ -443,7 +445,6 @@ public final class BackupStore {
     }
     return backup;
   }
-
 
   /**
    * Verifies a backup by reading all its files, opening them as a database, and comparing the
@@ -552,7 +553,6 @@ public final class BackupStore {
                   backup.index()));
     }
   }
-
 
   /**
    * Keeps the latest {@code keep} restorable backups of each active cluster's timeline and all

@@ -34,7 +34,7 @@ public record CatalogEntry(
     String groupId,
     long term,
     long index,
-    Timeline timeline) {
+    BackupTimeline timeline) {
   static final int FORMAT = 1;
 
   /** The kind of operation that a catalog entry records. */
@@ -59,7 +59,7 @@ public record CatalogEntry(
       long sequence,
       Kind kind,
       String keyId,
-      Timeline timeline) {
+      BackupTimeline timeline) {
     return new CatalogEntry(
         FORMAT,
         sequence,
@@ -81,7 +81,12 @@ public record CatalogEntry(
   static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
     var span = new TermHistory.Span(0, backup.term(), backup.index());
     return of(
-        backup, manifest, 0, Kind.UNKNOWN, keyId, Timeline.of(backup.groupId(), List.of(span)));
+        backup,
+        manifest,
+        0,
+        Kind.UNKNOWN,
+        keyId,
+        BackupTimeline.of(backup.groupId(), List.of(span)));
   }
 
   /**
@@ -100,7 +105,7 @@ public record CatalogEntry(
         target,
         (epoch - 1) * TermHistory.TERMS_PER_EPOCH,
         index,
-        target.equals(groupId) ? timeline : new Timeline(timeline.segments(), newSequence));
+        target.equals(groupId) ? timeline : new BackupTimeline(timeline.segments(), newSequence));
   }
 
   /** Returns {@link #created} as an instant. */

@@ -43,14 +43,14 @@ final class CatalogStore {
    */
   private final Map<String, CatalogEntry> cache = new HashMap<>();
 
-  private final Map<String, Catalog.Unknown> unreadable = new HashMap<>();
+  private final Map<String, BackupCatalog.Unknown> unreadable = new HashMap<>();
 
   CatalogStore(Repository repository, String keyId) {
     this.repository = repository;
     this.keyId = keyId;
   }
 
-  Catalog load() throws IOException {
+  BackupCatalog load() throws IOException {
     // List the manifests before the catalog entries. An entry is written before its manifest and
     // deleted after it, so this order avoids seeing a new manifest without its entry.
     Set<String> manifests =
@@ -79,13 +79,13 @@ final class CatalogStore {
         problem = "%s in %s cannot be read: %s".formatted(name, repository, e.getMessage());
       }
     }
-    List<Catalog.Unknown> unknown = new ArrayList<>();
+    List<BackupCatalog.Unknown> unknown = new ArrayList<>();
     for (String manifest : manifests) {
       derive(manifest);
       Optional.ofNullable(cache.get(manifest)).ifPresent(entries::add);
       Optional.ofNullable(unreadable.get(manifest)).ifPresent(unknown::add);
     }
-    return new Catalog(entries, unknown, sequence + 1, problem);
+    return new BackupCatalog(entries, unknown, sequence + 1, problem);
   }
 
   private CatalogEntry read(String name, String hash) throws IOException {
@@ -113,14 +113,14 @@ final class CatalogStore {
       json = repository.withoutKey().read(manifest);
       if (BackupCipher.isEncrypted(json) == keyId.isEmpty()) {
         unreadable.put(
-            manifest, new Catalog.Unknown(id, manifest, BackupCipher.isEncrypted(json), ""));
+            manifest, new BackupCatalog.Unknown(id, manifest, BackupCipher.isEncrypted(json), ""));
         return;
       }
       json = keyId.isEmpty() ? json : repository.read(manifest);
     } catch (NoSuchFileException pruned) {
       return;
     } catch (RequestException undecryptable) {
-      unreadable.put(manifest, new Catalog.Unknown(id, manifest, true, ""));
+      unreadable.put(manifest, new BackupCatalog.Unknown(id, manifest, true, ""));
       return;
     }
     try {
@@ -129,7 +129,7 @@ final class CatalogStore {
           CatalogEntry.derive(BackupStore.parseManifest(manifest, json), manifest, keyId));
     } catch (RequestException e) {
       String damage = e.error().getMessage();
-      unreadable.put(manifest, new Catalog.Unknown(id, manifest, !keyId.isEmpty(), damage));
+      unreadable.put(manifest, new BackupCatalog.Unknown(id, manifest, !keyId.isEmpty(), damage));
     }
   }
 

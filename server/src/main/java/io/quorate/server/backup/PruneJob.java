@@ -44,7 +44,7 @@ record PruneJob(
 
   BackupStore.Pruned run() throws IOException {
     try (Closeable _ = store.repository().lock(Repository.Operation.PRUNE)) {
-      Catalog catalog = store.catalog();
+      BackupCatalog catalog = store.catalog();
       store.requireKey(catalog);
       BackupStore.requireReadable(catalog);
       List<Listed> all = store.list(catalog);
@@ -53,7 +53,7 @@ record PruneJob(
       }
       Set<CatalogEntry> restorable = entries(all, Listed::isRestorable);
       Set<CatalogEntry> readable = entries(all, listed -> listed.backup() != null);
-      Catalog.Retention retention =
+      BackupCatalog.Retention retention =
           catalog.retain(
               keep,
               scope.and(restorable::contains),
@@ -72,7 +72,7 @@ record PruneJob(
     return all.stream().filter(filter).map(Listed::entry).filter(Objects::nonNull).collect(toSet());
   }
 
-  private Set<String> expiredManifests(Catalog catalog, Catalog.Retention retention) {
+  private Set<String> expiredManifests(BackupCatalog catalog, BackupCatalog.Retention retention) {
     Set<String> names = new HashSet<>();
     retention.expired().forEach(entry -> names.add(entry.manifest()));
     if (unreadable && retention.satisfied()) {

@@ -7,7 +7,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.replication.snapshot.StateCheckpoints;
+import io.quorate.server.replication.snapshot.EngineCheckpointFactory;
 import io.quorate.server.storage.datadir.DataDirectoryBuilder;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.Checkpoint;
@@ -98,10 +98,10 @@ public final class RestoreJob {
    * @param groupId the group ID returned by {@link #into}
    * @return whether the repository's current history (timeline) changed
    * @throws IOException if the repository is not writable; the new cluster's first backup then
-   * records the restore
+   *     records the restore
    */
   public boolean recordNewCluster(String groupId) throws IOException {
-    Catalog catalog = store.catalog();
+    BackupCatalog catalog = store.catalog();
     CatalogEntry entry = entry(catalog);
     if (catalog.isOnlyLatest(entry)) {
       return false;
@@ -117,10 +117,10 @@ public final class RestoreJob {
    *
    * @param epoch the number of the epoch that the cluster entered with the restore
    * @throws IOException if the repository is not writable; the cluster's next backup then records
-   * the restore
+   *     the restore
    */
   public void recordInPlace(long epoch) throws IOException {
-    Catalog catalog = store.catalog();
+    BackupCatalog catalog = store.catalog();
     store
         .catalogStore()
         .add(entry(catalog).restoredAs(backup.groupId(), epoch, catalog.nextSequence()));
@@ -130,7 +130,7 @@ public final class RestoreJob {
    * Returns the backup's catalog entry, or derives one from the manifest if the backup was pruned
    * during the restore.
    */
-  private CatalogEntry entry(Catalog catalog) {
+  private CatalogEntry entry(BackupCatalog catalog) {
     return catalog.backups().stream()
         .filter(entry -> entry.id().equals(backup.id()) && entry.groupId().equals(backup.groupId()))
         .findAny()
@@ -138,7 +138,8 @@ public final class RestoreJob {
   }
 
   private void requireSupportedVersion() {
-    if (backup.stateFormat() > StateCheckpoints.FORMAT || backup.entryVersion() > Entry.VERSION) {
+    if (backup.stateFormat() > EngineCheckpointFactory.FORMAT
+        || backup.entryVersion() > Entry.VERSION) {
       throw RequestException.refused(
           "backup %s was created by a newer version of Quorate; use that version to restore it"
               .formatted(backup.id()));
@@ -281,8 +282,8 @@ public final class RestoreJob {
   }
 
   private Checkpoint begin(Path copy, Path initial) throws IOException {
-    Catalog catalog = store.catalog();
-    var origin = new Timeline(entry(catalog).timeline().segments(), catalog.nextSequence());
+    BackupCatalog catalog = store.catalog();
+    var origin = new BackupTimeline(entry(catalog).timeline().segments(), catalog.nextSequence());
     try {
       return ClusterStateReset.begin(copy, initial, Bytes.wrap(BackupManifest.toJson(origin)));
     } catch (CorruptStateException e) {

@@ -1,7 +1,7 @@
 package io.quorate.server.backup;
 
 import com.google.common.util.concurrent.RateLimiter;
-import io.quorate.server.replication.snapshot.CheckpointSource;
+import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
 import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.ChunkStream;
 import io.quorate.server.replication.snapshot.Manifest;
@@ -25,8 +25,8 @@ final class Throttle {
   }
 
   /**
-   * Charges the given bytes against the rate limit. Blocks first if earlier calls have exceeded
-   * the limit.
+   * Charges the given bytes against the rate limit. Blocks first if earlier calls have exceeded the
+   * limit.
    */
   void acquire(long bytes) {
     if (limiter != null) {
@@ -34,11 +34,9 @@ final class Throttle {
     }
   }
 
-  /**
-   * Returns a wrapper around the snapshot source that applies this rate limit to its downloads.
-   */
-  CheckpointSource limit(CheckpointSource source) {
-    return new CheckpointSource() {
+  /** Returns a wrapper around the snapshot source that applies this rate limit to its downloads. */
+  CheckpointDownloadClient limit(CheckpointDownloadClient source) {
+    return new CheckpointDownloadClient() {
       @Override
       public Manifest open(String address, String groupId) throws IOException {
         return source.open(address, groupId);

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Caches each member's intended role (voter, learner or witness) from the replicated member
  * registry. Thread-safe.
  *
- * <p>Only {@link #refresh} reads the state machine, because such a read blocks while a log entry
- * is being applied. The other methods use the cached roles, so the thread that applies entries can
+ * <p>Only {@link #refresh} reads the state machine, because such a read blocks while a log entry is
+ * being applied. The other methods use the cached roles, so the thread that applies entries can
  * call them safely.
  */
 public final class MemberCache {
@@ -76,10 +76,9 @@ public final class MemberCache {
   }
 
   /**
-   * Records a member registration that this leader has proposed but not yet applied, so that
-   * {@link #hasData} reflects it immediately. Waiting for the registration to be applied could
-   * deadlock, because the write quorum may need the new member in order to commit that
-   * registration.
+   * Records a member registration that this leader has proposed but not yet applied, so that {@link
+   * #hasData} reflects it immediately. Waiting for the registration to be applied could deadlock,
+   * because the write quorum may need the new member in order to commit that registration.
    */
   public void onRegistrationProposed(RegisterNode node) {
     if (node.intendedRole().equals("witness")) {

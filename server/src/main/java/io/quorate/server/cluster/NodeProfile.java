@@ -117,8 +117,8 @@ public record NodeProfile(
   }
 
   /**
-   * Returns the identity that this node presents to other nodes. The Raft group field is left
-   * unset for the caller to fill in.
+   * Returns the identity that this node presents to other nodes. The Raft group field is left unset
+   * for the caller to fill in.
    */
   public Identity identity(String nodeId, boolean rejoins) {
     return Identity.newBuilder()

@@ -19,7 +19,7 @@ public final class StateClusterRegistry implements ClusterRegistry {
    * Creates a member registry that reads from a fresh view of the state machine on every call.
    *
    * @param views supplies a view of the current local state, or throws {@code RequestException} if
-   * the state is unavailable
+   *     the state is unavailable
    */
   public StateClusterRegistry(Supplier<StateView> views) {
     this.views = views;

@@ -14,8 +14,8 @@
  * </ul>
  *
  * <p>The membership, election and status code imports neither Ratis nor gRPC. It accesses Raft
- * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code HelloClient},
- * {@code StatusProbe}, {@code StepDownAnnouncer} and {@link
+ * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code
+ * DiscoveryClient}, {@code PeerStatusClient}, {@code StepDownAnnouncer} and {@link
  * io.quorate.server.cluster.PeerAdminClient}.
  *
  * <p>Requests and background tasks are written as blocking code on virtual threads. They are rare,

@@ -54,9 +54,8 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   }
 
   /**
-   * Makes an {@link Error} on the calling thread halt this handler's node, until the returned
-   * scope is closed. Threads that the calling thread creates within the scope inherit this
-   * handler.
+   * Makes an {@link Error} on the calling thread halt this handler's node, until the returned scope
+   * is closed. Threads that the calling thread creates within the scope inherit this handler.
    */
   public Scope enter() {
     Thread thread = Thread.currentThread();

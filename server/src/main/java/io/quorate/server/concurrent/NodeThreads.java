@@ -32,8 +32,8 @@ public final class NodeThreads {
   }
 
   /**
-   * Returns a single-threaded scheduler that reports exceptions from its tasks to the node's
-   * {@link FatalErrorHandler}.
+   * Returns a single-threaded scheduler that reports exceptions from its tasks to the node's {@link
+   * FatalErrorHandler}.
    */
   public static ScheduledThreadPoolExecutor scheduler(String name) {
     return new ScheduledThreadPoolExecutor(1, platform().name(name).factory()) {

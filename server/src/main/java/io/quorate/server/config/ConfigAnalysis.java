@@ -27,8 +27,8 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
   }
 
   /**
-   * Returns the longest time to detect a leader failure. A follower checks for heartbeats only
-   * once per election timeout, so detection can take up to two timeouts.
+   * Returns the longest time to detect a leader failure. A follower checks for heartbeats only once
+   * per election timeout, so detection can take up to two timeouts.
    */
   Duration maxDetectionTime() {
     return config.raft().electionTimeoutMax().multipliedBy(2);

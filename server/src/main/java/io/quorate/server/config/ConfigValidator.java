@@ -124,7 +124,8 @@ final class ConfigValidator {
         String role = print(REPLICATION_ROLE);
         if (!hasPrimaryAddress) {
           addProblem(
-              PRIMARY_ADDRESS, "a %s needs the address of its primary as host:port".formatted(role));
+              PRIMARY_ADDRESS,
+              "a %s needs the address of its primary as host:port".formatted(role));
         }
         if (!get(MEMBERS).isEmpty()) {
           addProblem(

@@ -59,7 +59,7 @@ final class EnvironmentSettings {
                   && !NOT_SETTINGS.contains(name)) {
                 problems.add(
                     "%s: unknown environment variable%s"
-                        .formatted(name, UnknownSettings.advice(name, keys)));
+                        .formatted(name, SettingNameSuggestions.advice(name, keys)));
               }
             });
     return given;

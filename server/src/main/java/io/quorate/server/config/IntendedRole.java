@@ -3,8 +3,8 @@ package io.quorate.server.config;
 import java.util.Locale;
 
 /**
- * The role that a node is configured to take in the cluster once it has caught up with the
- * leader's log.
+ * The role that a node is configured to take in the cluster once it has caught up with the leader's
+ * log.
  */
 public enum IntendedRole {
   VOTER,

@@ -160,7 +160,7 @@ public record NodeConfig(
    * The read settings: this node's share of load-balanced reads, and the limits on scan cursors.
    *
    * @param weight the node's share of reads relative to other nodes; 0 directs clients to other
-   * nodes
+   *     nodes
    */
   public record Reads(int weight, int maxCursors, Duration cursorTimeout) {}
 

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 /**
  * Implements {@code POST /replication/configure}, which saves replication settings in the data
  * directory, to take effect at the next startup. Each call replaces the previously saved settings.
- * Saved settings take precedence over the configuration file, but not over environment variables
- * or flags. Thread-safe.
+ * Saved settings take precedence over the configuration file, but not over environment variables or
+ * flags. Thread-safe.
  */
 public final class ReplicationConfigurator {
   private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");
@@ -66,7 +66,7 @@ public final class ReplicationConfigurator {
     }
     throwIfAny(problems);
     try {
-      new DataDirectoryInfo(config.node().dataDir()).saveSettings(configured);
+      new StoredNodeConfig(config.node().dataDir()).saveSettings(configured);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

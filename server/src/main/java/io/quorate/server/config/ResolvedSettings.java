@@ -39,8 +39,8 @@ final class ResolvedSettings {
   }
 
   /**
-   * Records that the operator set this key explicitly, so its value does not come from a default
-   * or a preset.
+   * Records that the operator set this key explicitly, so its value does not come from a default or
+   * a preset.
    */
   void markExplicit(Setting<?> key) {
     explicit.add(key.name());

@@ -10,7 +10,7 @@ import java.util.Locale;
  *     config explain}
  */
 public record Setting<T>(
-    String name, SettingType<T> type, DefaultValue<T> defaultValue, String description) {
+    String name, SettingType<T> type, SettingDefault<T> defaultValue, String description) {
   static final String ENVIRONMENT_PREFIX = "QUORATE_";
 
   /**

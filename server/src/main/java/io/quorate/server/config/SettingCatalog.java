@@ -80,8 +80,8 @@ final class SettingCatalog {
       byRole(
           "listen.host",
           SettingTypes.HOST,
-          new DefaultValue.Constant<>(HostNames.LOOPBACK),
-          new DefaultValue.Derived<>(
+          new SettingDefault.Constant<>(HostNames.LOOPBACK),
+          new SettingDefault.Derived<>(
               List.of(PRIMARY_ADDRESS),
               PRIMARY_ADDRESS.name(),
               settings -> HostNames.defaultListenHost(settings.get(PRIMARY_ADDRESS))),
@@ -110,8 +110,8 @@ final class SettingCatalog {
       byRole(
           "advertise_host",
           SettingTypes.HOST,
-          DefaultValue.Derived.sameAs(LISTEN_HOST),
-          new DefaultValue.Derived<>(
+          SettingDefault.Derived.sameAs(LISTEN_HOST),
+          new SettingDefault.Derived<>(
               List.of(LISTEN_HOST, PRIMARY_ADDRESS),
               LISTEN_HOST.name(),
               settings ->
@@ -122,8 +122,8 @@ final class SettingCatalog {
       byRole(
           "node.data_dir",
           SettingTypes.PATH,
-          new DefaultValue.Required<>(),
-          new DefaultValue.Derived<>(
+          new SettingDefault.Required<>(),
+          new SettingDefault.Derived<>(
               List.of(LISTEN_BASE_PORT),
               LISTEN_BASE_PORT.name(),
               settings -> Path.of("quorate-" + settings.get(LISTEN_BASE_PORT)).toAbsolutePath()),
@@ -133,8 +133,8 @@ final class SettingCatalog {
       byRole(
           "node.name",
           SettingTypes.NAME,
-          new DefaultValue.Required<>(),
-          new DefaultValue.Derived<>(
+          new SettingDefault.Required<>(),
+          new SettingDefault.Derived<>(
               List.of(NODE_DATA_DIR, ADVERTISE_HOST, LISTEN_GRPC_PORT),
               "address at the first start",
               SettingCatalog::nodeName),
@@ -143,8 +143,8 @@ final class SettingCatalog {
       byRole(
           "node.role",
           SettingTypes.oneOf(IntendedRole.class),
-          new DefaultValue.Constant<>(IntendedRole.VOTER),
-          new DefaultValue.Derived<>(
+          new SettingDefault.Constant<>(IntendedRole.VOTER),
+          new SettingDefault.Derived<>(
               List.of(REPLICATION_ROLE, AUTO_FAILOVER),
               REPLICATION_ROLE.name(),
               settings ->
@@ -167,8 +167,8 @@ final class SettingCatalog {
       byRole(
           "members",
           SettingTypes.MEMBERS,
-          new DefaultValue.Constant<>(List.of()),
-          new DefaultValue.Derived<>(
+          new SettingDefault.Constant<>(List.of()),
+          new SettingDefault.Derived<>(
               List.of(NODE_NAME, ADVERTISE_HOST, LISTEN_GRPC_PORT),
               REPLICATION_ROLE.name(),
               settings -> isPrimary(settings) ? List.of(self(settings)) : List.of()),
@@ -182,8 +182,8 @@ final class SettingCatalog {
       byRole(
           "replication.mode",
           SettingTypes.oneOf(ReplicationMode.class),
-          new DefaultValue.Constant<>(ReplicationMode.CONSENSUS),
-          new DefaultValue.Constant<>(ReplicationMode.SEMI_SYNC),
+          new SettingDefault.Constant<>(ReplicationMode.CONSENSUS),
+          new SettingDefault.Constant<>(ReplicationMode.SEMI_SYNC),
           "How writes are replicated. In consensus mode, a write needs a majority of the voters. In"
               + " the other modes, a primary waits for no replica (async), one replica (semi-sync)"
               + " or replication.sync_quorum replicas (sync). After the first epoch, only `quorate"
@@ -246,8 +246,8 @@ final class SettingCatalog {
       byRole(
           "replication.log_size",
           count(1_000, 1_000_000_000),
-          new DefaultValue.Constant<>(1_000_000_000L),
-          new DefaultValue.Constant<>(1_000_000L),
+          new SettingDefault.Constant<>(1_000_000_000L),
+          new SettingDefault.Constant<>(1_000_000L),
           "The maximum number of operations retained in the log for offline or lagging nodes,"
               + " within the limits of raft.log_retention_bytes and raft.log_retention_time. A node"
               + " that is further behind downloads a checkpoint.");
@@ -610,7 +610,7 @@ final class SettingCatalog {
   private SettingCatalog() {}
 
   private static <T> Setting<T> declare(
-      String name, SettingType<T> type, DefaultValue<T> defaultValue, String description) {
+      String name, SettingType<T> type, SettingDefault<T> defaultValue, String description) {
     Setting<T> key = new Setting<>(name, type, defaultValue, description);
     DECLARED.add(key);
     return key;
@@ -619,20 +619,20 @@ final class SettingCatalog {
   private static <T> Setting<T> byRole(
       String name,
       SettingType<T> type,
-      DefaultValue<T> withoutRole,
-      DefaultValue<T> withRole,
+      SettingDefault<T> withoutRole,
+      SettingDefault<T> withRole,
       String description) {
-    return declare(name, type, new DefaultValue.ByRole<>(withoutRole, withRole), description);
+    return declare(name, type, new SettingDefault.ByRole<>(withoutRole, withRole), description);
   }
 
   private static <T> Setting<T> constant(
       String name, SettingType<T> type, T value, String description) {
-    return declare(name, type, new DefaultValue.Constant<>(value), description);
+    return declare(name, type, new SettingDefault.Constant<>(value), description);
   }
 
   private static <T> Setting<T> preset(
       String name, SettingType<T> type, T lan, T wan, T ci, String description) {
-    return declare(name, type, new DefaultValue.ByPreset<>(lan, wan, ci), description);
+    return declare(name, type, new SettingDefault.ByPreset<>(lan, wan, ci), description);
   }
 
   private static Setting<Duration> presetDuration(
@@ -650,7 +650,7 @@ final class SettingCatalog {
     return declare(
         "listen." + name + "_port",
         SettingTypes.PORT,
-        new DefaultValue.Derived<>(
+        new SettingDefault.Derived<>(
             List.of(LISTEN_BASE_PORT),
             LISTEN_BASE_PORT.name() + " + " + offset,
             settings -> settings.get(LISTEN_BASE_PORT) + offset),
@@ -672,7 +672,7 @@ final class SettingCatalog {
    * node by name.
    */
   private static String nodeName(ResolvedSettings settings) {
-    return new DataDirectoryInfo(settings.get(NODE_DATA_DIR))
+    return new StoredNodeConfig(settings.get(NODE_DATA_DIR))
         .nodeName()
         .orElseGet(
             () -> {

@@ -88,12 +88,11 @@ final class SettingResolver {
     return new SettingResolver(sources).settings(dataDirectory -> configured);
   }
 
-  private ResolvedSettings settings(Function<DataDirectoryInfo, List<RawSettingValue>> configured) {
+  private ResolvedSettings settings(Function<StoredNodeConfig, List<RawSettingValue>> configured) {
     ResolvedSettings others = resolveUpToDataDir();
     if (others.has(SettingCatalog.NODE_DATA_DIR)) {
       addSavedSettings(
-          others,
-          configured.apply(new DataDirectoryInfo(others.get(SettingCatalog.NODE_DATA_DIR))));
+          others, configured.apply(new StoredNodeConfig(others.get(SettingCatalog.NODE_DATA_DIR))));
     }
     checkNames();
     ResolvedSettings settings = new ResolvedSettings(warnings);
@@ -147,7 +146,7 @@ final class SettingResolver {
             } else if (!keys.contains(name)) {
               problems.add(
                   "%s: unknown key%s (%s)"
-                      .formatted(name, UnknownSettings.advice(name, keys), given.source()));
+                      .formatted(name, SettingNameSuggestions.advice(name, keys), given.source()));
             }
           });
     }
@@ -184,26 +183,26 @@ final class SettingResolver {
   }
 
   private <T> void applyDefault(
-      Setting<T> key, DefaultValue<T> defaultValue, ResolvedSettings settings) {
+      Setting<T> key, SettingDefault<T> defaultValue, ResolvedSettings settings) {
     switch (defaultValue) {
-      case DefaultValue.Constant<T>(T value) -> settings.put(key, value, SettingSource.DEFAULT);
-      case DefaultValue.ByPreset<T> byPreset when settings.has(SettingCatalog.PRESET) -> {
+      case SettingDefault.Constant<T>(T value) -> settings.put(key, value, SettingSource.DEFAULT);
+      case SettingDefault.ByPreset<T> byPreset when settings.has(SettingCatalog.PRESET) -> {
         Preset preset = settings.get(SettingCatalog.PRESET);
         settings.put(key, byPreset.of(preset), SettingSource.preset(preset));
       }
-      case DefaultValue.ByRole<T> byRole when settings.has(SettingCatalog.REPLICATION_ROLE) ->
+      case SettingDefault.ByRole<T> byRole when settings.has(SettingCatalog.REPLICATION_ROLE) ->
           applyDefault(key, byRole.of(settings.get(SettingCatalog.REPLICATION_ROLE)), settings);
-      case DefaultValue.Derived<T> derived
+      case SettingDefault.Derived<T> derived
           when derived.dependencies().stream().allMatch(settings::has) ->
           settings.put(
               key, derived.compute().apply(settings), new SettingSource(derived.description()));
-      case DefaultValue.Required<T> _ ->
+      case SettingDefault.Required<T> _ ->
           problems.add(
               "%s: required but not set; set it in the file, as %s or with --set %s=…"
                   .formatted(key.name(), key.environmentName(), key.name()));
-      case DefaultValue.ByPreset<T> _,
-          DefaultValue.ByRole<T> _,
-          DefaultValue.Derived<T> _ -> {} // its input setting was already reported
+      case SettingDefault.ByPreset<T> _,
+          SettingDefault.ByRole<T> _,
+          SettingDefault.Derived<T> _ -> {} // its input setting was already reported
     }
   }
 }

@@ -52,8 +52,8 @@ public final class Metrics implements AutoCloseable {
 
   /**
    * The meter registries of the nodes in this process, by Raft peer ID. Apache Ratis instantiates
-   * our metrics adapter through {@code ServiceLoader}, so the adapter needs this static map to
-   * find its node's registry. Micrometer's global registry is not used, because it belongs to the
+   * our metrics adapter through {@code ServiceLoader}, so the adapter needs this static map to find
+   * its node's registry. Micrometer's global registry is not used, because it belongs to the
    * application that embeds Quorate.
    */
   private static final Map<String, MeterRegistry> NODES = new ConcurrentHashMap<>();
@@ -112,7 +112,7 @@ public final class Metrics implements AutoCloseable {
    *
    * @param member the name that Ratis gives the member, in the form {@code peerId@group}
    * @return the registry, or empty if the member does not belong to a node, such as a temporary
-   * member that exists only to warm up the JVM's failover code
+   *     member that exists only to warm up the JVM's failover code
    */
   public static Optional<MeterRegistry> ofMember(String member) {
     return Optional.ofNullable(NODES.get(member.replaceFirst("@.*", "")));
@@ -240,11 +240,11 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Registers the gauges for writes that this leader has acknowledged but not yet replicated.
-   * These writes would be lost if this node's disk failed.
+   * Registers the gauges for writes that this leader has acknowledged but not yet replicated. These
+   * writes would be lost if this node's disk failed.
    *
    * @param writes supplies the unreplicated writes, or empty if there are none or this node is not
-   * the leader
+   *     the leader
    */
   public void unreplicatedWrites(Supplier<Optional<UnreplicatedWrites>> writes) {
     gauge(
@@ -418,8 +418,8 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Updates a gauge so that it has one time series per replica. Replicas whose value is unknown
-   * are omitted.
+   * Updates a gauge so that it has one time series per replica. Replicas whose value is unknown are
+   * omitted.
    */
   private static void fill(
       MultiGauge gauge,

@@ -57,7 +57,7 @@ final class OutcomeTimers {
    * an error.
    *
    * @param rejectionCode returns the error code in a reply, or {@code ERROR_CODE_UNSPECIFIED} if
-   * the request succeeded
+   *     the request succeeded
    */
   <R> CompletableFuture<R> time(
       long start, CompletableFuture<R> result, Function<R, ErrorCode> rejectionCode) {

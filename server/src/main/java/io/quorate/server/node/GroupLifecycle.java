@@ -12,7 +12,7 @@ import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.http.HttpServer;
 import io.quorate.server.transport.peer.NodeService;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private final GrpcServer grpc;
   private final HttpServer http;
   private final NodeService nodes;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
   private final UnaryOperator<KvApi> kvDecorator;
   private final NodeAdmin admin;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
@@ -50,7 +50,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
       GrpcServer grpc,
       HttpServer http,
       NodeService nodes,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       UnaryOperator<KvApi> kvDecorator,
       NodeAdmin admin) {
     this.context = context;

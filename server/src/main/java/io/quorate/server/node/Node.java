@@ -11,8 +11,8 @@ import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.bootstrap.BootstrapState;
+import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
-import io.quorate.server.cluster.bootstrap.HelloService;
 import io.quorate.server.cluster.warmup.FailoverJitWarmup;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
@@ -25,9 +25,9 @@ import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.node.group.RaftSettingsFactory;
-import io.quorate.server.node.group.StateRecovery;
+import io.quorate.server.node.group.StateMachineRecovery;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.RatisHost;
+import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
@@ -42,9 +42,9 @@ import io.quorate.server.transport.peer.CheckpointEndpoints;
 import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.peer.NodeService;
 import io.quorate.server.transport.peer.PromotionClient;
-import io.quorate.server.transport.rpc.GroupChannels;
+import io.quorate.server.transport.rpc.GroupScopedChannels;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
-import io.quorate.server.transport.rpc.StatusMapper;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,18 +74,18 @@ public final class Node implements AutoCloseable {
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final HelloService hello;
+  private final DiscoveryService hello;
   private final NodeService nodes;
   private final NodeChannels channels;
   private final GrpcHelloClient helloClient;
   private final GroupManager groups = new GroupManager();
   private final CheckpointServer checkpoints;
   private final DiskSpaceMonitor disk;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
   private final GrpcServer grpc;
   private final HttpServer http;
   private final Bootstrap bootstrap;
-  private final ServingState serving;
+  private final NodeServingState serving;
   private final NodeAdmin admin;
   private final BackupScheduler backups;
   private volatile @Nullable FailoverJitWarmup warmUp;
@@ -116,11 +116,11 @@ public final class Node implements AutoCloseable {
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
       BootstrapState bootstrapState = new BootstrapState(profile, directory);
-      this.hello = new HelloService(profile, directory, bootstrapState);
+      this.hello = new DiscoveryService(profile, directory, bootstrapState);
       this.channels = resources.add(new NodeChannels());
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.serving = new ServingState(profile, directory, bootstrap);
+      this.serving = new NodeServingState(profile, directory, bootstrap);
       Path dataDir = config.node().dataDir();
       this.disk = resources.add(new DiskSpaceMonitor(dataDir, diskConfig(config), Node::logSpace));
       this.checkpoints =
@@ -135,7 +135,7 @@ public final class Node implements AutoCloseable {
               group -> groups.find(group).map(Group::peerDispatcher),
               admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
-      this.errors = new StatusMapper(profile.name());
+      this.errors = new GrpcErrorMapper(profile.name());
       this.grpc =
           new GrpcServer(
               config.listen().host(),
@@ -188,7 +188,7 @@ public final class Node implements AutoCloseable {
    * to peers, but serves no other requests yet.
    */
   public void listen() throws IOException {
-    PortCheck.check(config.listen());
+    RaftPortCheck.check(config.listen());
     grpc.start();
     // Client requests have completed by the time this runs. Peer connections never close on their
     // own, so a longer grace period would not help.
@@ -223,12 +223,12 @@ public final class Node implements AutoCloseable {
     new DuplicateIdentityCheck(profile, directory, helloClient).run();
     directory.updateOwnAddress(profile.address(directory.nodeId()));
     // Create the Ratis server now, while the peers are still discovering this node.
-    RatisHost ratis =
+    RaftServerHost ratis =
         resources.add(
-            new RatisHost(
+            new RaftServerHost(
                 directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
     DurableFiles.deleteTree(directory.warmUpDirectory()); // left over if killed during a warm-up
-    StateRecovery.recoverLog(directory, bootstrap.run());
+    StateMachineRecovery.recoverLog(directory, bootstrap.run());
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
     resources.add(
@@ -253,10 +253,10 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Opens the Raft group in the latest epoch (the tenure of a primary). If this node is taking
-   * part in an unfinished promotion, blocks until that promotion is over.
+   * Opens the Raft group in the latest epoch (the tenure of a primary). If this node is taking part
+   * in an unfinished promotion, blocks until that promotion is over.
    */
-  private void openGroup(RatisHost ratis) throws IOException, InterruptedException {
+  private void openGroup(RaftServerHost ratis) throws IOException, InterruptedException {
     NodeContext context =
         new NodeContext(
             config,
@@ -264,7 +264,7 @@ public final class Node implements AutoCloseable {
             directory,
             disk,
             ratis,
-            new GroupChannels(channels, () -> directory.enteredGroup().map(this::identity)),
+            new GroupScopedChannels(channels, () -> directory.enteredGroup().map(this::identity)),
             helloClient,
             hello,
             TransferConfig.of(config),

@@ -28,7 +28,7 @@ import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.peer.PromotionClient;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -52,7 +52,7 @@ final class NodeAdmin {
 
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final ServingState serving;
+  private final NodeServingState serving;
   private final ResyncTask resync;
   private volatile @Nullable PromotionAcceptor promotionAcceptor;
   private volatile @Nullable PromotionCoordinator promotionCoordinator;
@@ -61,7 +61,7 @@ final class NodeAdmin {
       NodeConfig config,
       NodeProfile profile,
       DataDirectory directory,
-      ServingState serving,
+      NodeServingState serving,
       CloseableStack resources) {
     this.profile = profile;
     this.directory = directory;
@@ -84,9 +84,9 @@ final class NodeAdmin {
    * promoted primary.
    *
    * @param halt a function that persistently halts this node with the given cause and returns the
-   * recorded reason
+   *     recorded reason
    * @return the running watcher, which retries if the group could not be opened and follows later
-   * promotions; the caller must close it
+   *     promotions; the caller must close it
    */
   EpochWatcher enterLatestEpoch(
       PromotionParticipant participant,
@@ -126,10 +126,10 @@ final class NodeAdmin {
   }
 
   /**
-   * Creates the gRPC Cluster service. Requests that this class does not handle itself are passed
-   * to {@code api}.
+   * Creates the gRPC Cluster service. Requests that this class does not handle itself are passed to
+   * {@code api}.
    */
-  ClusterService clusterService(Supplier<ClusterApi> api, StatusMapper errors) {
+  ClusterService clusterService(Supplier<ClusterApi> api, GrpcErrorMapper errors) {
     return new ClusterService(
         api,
         new ClusterService.NodeHandlers(

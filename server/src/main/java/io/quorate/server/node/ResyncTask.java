@@ -52,8 +52,8 @@ final class ResyncTask implements AutoCloseable {
   private volatile long lastRequestNanos;
 
   /**
-   * The request that started the current or most recent download of data, from the leader or from
-   * a backup.
+   * The request that started the current or most recent download of data, from the leader or from a
+   * backup.
    */
   @GuardedBy("this")
   private ResyncRequest currentRequest = ResyncRequest.getDefaultInstance();

@@ -12,24 +12,25 @@ import java.util.Optional;
  *
  * <p>In every mode, a write takes the same path. Ratis commits its log entry, {@code
  * HighWatermarkGate} lets the state machine apply it, {@code Proposer} completes it with the
- * result, and {@code WriteConcerns} waits for any further members that the client asked for. The
- * modes differ in where the write waits:
+ * result, and {@code WriteConcernWaiter} waits for any further members that the client asked for.
+ * The modes differ in where the write waits:
  *
  * <ul>
- *   <li>{@link MajorityCommit} (consensus): in Ratis, for a majority of the voters.
- *   <li>{@link PrimaryCommit} (async, semi-sync, sync): Ratis commits after the primary's own
+ *   <li>{@link MajorityCommitPolicy} (consensus): in Ratis, for a majority of the voters.
+ *   <li>{@link PrimaryCommitPolicy} (async, semi-sync, sync): Ratis commits after the primary's own
  *       fsync, and the write waits in {@code HighWatermarkGate} for the {@link #writeQuorum}.
- *   <li>{@link AutoFailoverCommit}: in Ratis, for a majority. In sync mode, it then waits in {@code
- *       HighWatermarkGate} for the {@link #syncQuorum}. In async mode, the puts that {@code
+ *   <li>{@link AutoFailoverCommitPolicy}: in Ratis, for a majority. In sync mode, it then waits in
+ *       {@code HighWatermarkGate} for the {@link #syncQuorum}. In async mode, the puts that {@code
  *       EarlyAckPolicy} selects are acknowledged after the leader's fsync, before they commit.
  * </ul>
  *
  * <p>The default methods describe consensus mode. Implementations are thread-safe and never block.
  */
-public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, AutoFailoverCommit {
+public sealed interface CommitPolicy
+    permits MajorityCommitPolicy, PrimaryCommitPolicy, AutoFailoverCommitPolicy {
   /**
-   * Returns whether the cluster has an appointed primary rather than an elected leader. The
-   * primary itself returns true even before its appointment has been written to the Raft log.
+   * Returns whether the cluster has an appointed primary rather than an elected leader. The primary
+   * itself returns true even before its appointment has been written to the Raft log.
    */
   default boolean hasPrimary() {
     return false;
@@ -83,9 +84,9 @@ public sealed interface CommitPolicy permits MajorityCommit, PrimaryCommit, Auto
   }
 
   /**
-   * Returns the reason why the primary currently cannot commit any log entry, not even a
-   * membership change. Returns empty if the primary can commit, or if the cluster elects its
-   * leader instead of having a primary.
+   * Returns the reason why the primary currently cannot commit any log entry, not even a membership
+   * change. Returns empty if the primary can commit, or if the cluster elects its leader instead of
+   * having a primary.
    */
   default Optional<String> primaryBlockedReason() {
     return Optional.empty();

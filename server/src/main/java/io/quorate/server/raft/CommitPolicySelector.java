@@ -10,17 +10,17 @@ import java.util.function.Supplier;
  * write. Thread-safe; never blocks.
  */
 public final class CommitPolicySelector implements Supplier<CommitPolicy> {
-  private final PrimaryCommit primary;
-  private final AutoFailoverCommit autoFailover;
+  private final PrimaryCommitPolicy primary;
+  private final AutoFailoverCommitPolicy autoFailover;
   private final boolean hasAutoFailover;
   private final boolean configuredWithPrimary;
 
   public CommitPolicySelector(
-      Replicator replicator, NodeConfig.Replication config, AutoFailoverCommit.Peers peers) {
+      Replicator replicator, NodeConfig.Replication config, AutoFailoverCommitPolicy.Peers peers) {
     GroupSpec epoch = replicator.origin();
-    EffectiveMode mode = EffectiveMode.elected(config, epoch);
-    this.primary = new PrimaryCommit(replicator, config);
-    this.autoFailover = new AutoFailoverCommit(replicator, mode, peers);
+    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(config, epoch);
+    this.primary = new PrimaryCommitPolicy(replicator, config);
+    this.autoFailover = new AutoFailoverCommitPolicy(replicator, mode, peers);
     this.hasAutoFailover = (config.autoFailover() || epoch.isElected()) && !mode.isConsensus();
     this.configuredWithPrimary = config.hasPrimary();
   }
@@ -35,6 +35,8 @@ public final class CommitPolicySelector implements Supplier<CommitPolicy> {
     }
     // The log entry that names the primary is written only once all members run a version that
     // supports it. Until then, this node's configuration determines the policy.
-    return configuredWithPrimary && primary.isLocalPrimary() ? primary : MajorityCommit.INSTANCE;
+    return configuredWithPrimary && primary.isLocalPrimary()
+        ? primary
+        : MajorityCommitPolicy.INSTANCE;
   }
 }

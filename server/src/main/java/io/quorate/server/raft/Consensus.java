@@ -82,7 +82,7 @@ public interface Consensus {
 
   /** Returns the replication mode that is in effect now. */
   default CommitPolicy commitPolicy() {
-    return MajorityCommit.INSTANCE;
+    return MajorityCommitPolicy.INSTANCE;
   }
 
   /** Returns the peer ids of all members except this node. */
@@ -130,8 +130,8 @@ public interface Consensus {
    * like {@link #propose(Entry)}.
    *
    * @param onDisk a callback that runs once this node has fsynced the entry and {@link
-   * #acknowledgedIndex} includes it. The callback is skipped if the leader term changes first, and
-   * must not block.
+   *     #acknowledgedIndex} includes it. The callback is skipped if the leader term changes first,
+   *     and must not block.
    */
   default CompletableFuture<CommittedEntry> propose(Entry entry, Consumer<TermIndex> onDisk) {
     return propose(entry);

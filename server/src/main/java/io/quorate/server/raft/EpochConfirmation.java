@@ -52,6 +52,6 @@ public final class EpochConfirmation {
   private static boolean isOutvoted(Set<String> unresponsive, ReplicaSet set) {
     Set<String> others = new HashSet<>(set.members());
     others.removeAll(unresponsive);
-    return Quorums.isReadConfirmed(set, others);
+    return QuorumCalculator.isReadConfirmed(set, others);
   }
 }

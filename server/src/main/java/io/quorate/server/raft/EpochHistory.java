@@ -23,15 +23,15 @@ import java.util.stream.Stream;
  * while it has its default, so that this version and the previous one can read each other's files.
  *
  * @param id a UUID string that distinguishes epochs with the same number, which two forced
- * promotions can produce
+ *     promotions can produce
  * @param ancestors all earlier epochs, in the order in which they were superseded
  * @param founding the epoch's initial primary, members and write quorum, which apply until a log
- * entry changes them
+ *     entry changes them
  * @param before the in-sync sets that may have been in effect when the epoch started, oldest first
  * @param restored whether the epoch started from a backup rather than from its first primary's log
  * @param modeRecorded whether the replication mode in {@code founding} overrides every node's
- * configuration; false if the epoch started before all members were known to support log entry
- * format 7 (design 038)
+ *     configuration; false if the epoch started before all members were known to support log entry
+ *     format 7 (design 038)
  */
 public record EpochHistory(
     String id,
@@ -128,9 +128,9 @@ public record EpochHistory(
   }
 
   /**
-   * Returns the list of earlier epochs for a new epoch that rolls the cluster back to the log
-   * entry {@code end}. That entry need not be in the current log: a previous rollback to an even
-   * earlier entry may have discarded it.
+   * Returns the list of earlier epochs for a new epoch that rolls the cluster back to the log entry
+   * {@code end}. That entry need not be in the current log: a previous rollback to an even earlier
+   * entry may have discarded it.
    *
    * @param last the current epoch
    * @return the ancestors, or empty if no epoch of this cluster ever contained the entry

@@ -33,8 +33,8 @@ public record GroupSpec(
   }
 
   /**
-   * Creates the specification of a Raft group in which no promotion has taken place yet, so that
-   * it has no epoch history.
+   * Creates the specification of a Raft group in which no promotion has taken place yet, so that it
+   * has no epoch history.
    */
   public GroupSpec(String groupId, long epoch, List<Member> peers) {
     this(groupId, epoch, peers, null);

@@ -40,7 +40,7 @@ final class QuorumRules {
    * A configuration (members and write quorum) as it appears in a log.
    *
    * @param followed whether the same primary appended another entry after it. That proves that the
-   * configuration took effect, because a primary appends nothing until then.
+   *     configuration took effect, because a primary appends nothing until then.
    */
   record LoggedConfiguration(Configuration configuration, boolean followed) {}
 
@@ -116,7 +116,7 @@ final class QuorumRules {
    * of it. Until then, the primary appends no further entries.
    *
    * @param before the earlier configurations that may still be in effect, as returned by {@link
-   * #inDoubt}
+   *     #inDoubt}
    * @param fsynced the nodes that have persisted the configuration
    */
   static boolean isInEffect(Configuration last, List<Configuration> before, long fsynced) {
@@ -176,18 +176,18 @@ final class QuorumRules {
    * @param best the last position in the most up-to-date log among those members
    * @param highWatermark the latest high watermark that any of those members has received
    */
-  static Quorums.Loss estimateLoss(
+  static QuorumCalculator.Loss estimateLoss(
       List<Configuration> inDoubt, long sealed, TermIndex best, TermIndex highWatermark) {
     if (canStartEpoch(inDoubt, sealed)) {
-      return new Quorums.Loss(0, true, false, false);
+      return new QuorumCalculator.Loss(0, true, false, false);
     }
     if (has(sealed, inDoubt.getLast().primary)
         && TermHistory.epochOf(highWatermark.term()) <= TermHistory.epochOf(best.term())) {
-      return new Quorums.Loss(0, true, false, true);
+      return new QuorumCalculator.Loss(0, true, false, true);
     }
     long known =
         highWatermark.compareTo(best) > 0 ? Math.max(0, highWatermark.index() - best.index()) : 0;
-    return new Quorums.Loss(known, highWatermark.term() == best.term(), true, true);
+    return new QuorumCalculator.Loss(known, highWatermark.term() == best.term(), true, true);
   }
 
   // ---- Diverged histories ----
@@ -229,8 +229,8 @@ final class QuorumRules {
   }
 
   /**
-   * Returns the epochs that one log contains after the point where it diverged from another.
-   * Epochs that an operator explicitly discarded in the other log are omitted.
+   * Returns the epochs that one log contains after the point where it diverged from another. Epochs
+   * that an operator explicitly discarded in the other log are omitted.
    */
   private static List<EpochStart> epochsAfter(
       List<TermStart> history, int common, List<TermStart> other) {

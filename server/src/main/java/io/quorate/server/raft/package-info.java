@@ -7,7 +7,7 @@
  * where a write is acknowledged in each mode.
  *
  * <p>The safety rules of primary-replica mode are also here, as pure functions: {@link
- * io.quorate.server.raft.Quorums} decides on quorums and data loss, and {@link
+ * io.quorate.server.raft.QuorumCalculator} decides on quorums and data loss, and {@link
  * io.quorate.server.raft.EpochHistory} determines where two histories diverge.
  */
 @NullMarked

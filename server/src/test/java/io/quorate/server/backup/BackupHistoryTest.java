@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs random sequences of backups, restores and prunes against a real repository, and compares
- * the result with a simple model. The model represents each cluster's history (its timeline) as a
- * list of backups.
+ * Runs random sequences of backups, restores and prunes against a real repository, and compares the
+ * result with a simple model. The model represents each cluster's history (its timeline) as a list
+ * of backups.
  */
 class BackupHistoryTest {
   private static final int HISTORIES = Boolean.getBoolean("quorate.full") ? 40 : 2;
@@ -113,8 +113,8 @@ class BackupHistoryTest {
 
     /**
      * Restores a random backup into the running cluster. If {@code recorded} is false, the restore
-     * is not written to the repository's catalog, which simulates other ways of losing log
-     * entries, such as a forced promotion.
+     * is not written to the repository's catalog, which simulates other ways of losing log entries,
+     * such as a forced promotion.
      */
     private void restoreInPlace(boolean recorded) throws Exception {
       List<ModelBackup> candidates = existing.stream().filter(this::isOfThisCluster).toList();
@@ -133,8 +133,8 @@ class BackupHistoryTest {
     }
 
     /**
-     * Restores a random backup into a new cluster. If {@code recorded} is false, the restore is
-     * not written to the repository's catalog, as happens with a read-only repository.
+     * Restores a random backup into a new cluster. If {@code recorded} is false, the restore is not
+     * written to the repository's catalog, as happens with a read-only repository.
      */
     private void restoreIntoNewCluster(boolean recorded) throws Exception {
       ModelBackup chosen = existing.get(random.nextInt(existing.size()));
@@ -184,8 +184,8 @@ class BackupHistoryTest {
     }
 
     /**
-     * Checks that a prune deleted the expected backups. A backup expires once the cluster's
-     * history has {@code keep} newer restorable backups.
+     * Checks that a prune deleted the expected backups. A backup expires once the cluster's history
+     * has {@code keep} newer restorable backups.
      */
     private void checkPruned(
         BackupStore.Pruned pruned, int keep, Predicate<ModelBackup> scope, boolean unreadable) {

@@ -299,8 +299,8 @@ class BackupStoreTest {
   }
 
   /**
-   * A cluster that is recreated after data loss is empty at first. Its backups must not cause
-   * those of the original cluster to be pruned.
+   * A cluster that is recreated after data loss is empty at first. Its backups must not cause those
+   * of the original cluster to be pruned.
    */
   @Test
   void backupsOfAnotherClusterDoNotReplaceExistingOnes() throws Exception {

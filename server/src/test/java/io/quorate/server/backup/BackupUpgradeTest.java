@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests backup repositories written by an older release, which kept no catalog of backups. The
- * fixture "plain" has backups at log indexes 1 and 2. The fixture "encrypted" has one backup,
- * whose key is the letter "a" repeated 64 times.
+ * fixture "plain" has backups at log indexes 1 and 2. The fixture "encrypted" has one backup, whose
+ * key is the letter "a" repeated 64 times.
  */
 class BackupUpgradeTest {
   @TempDir Path temp;

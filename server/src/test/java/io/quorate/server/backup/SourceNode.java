@@ -6,11 +6,11 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
+import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
 import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.CheckpointSource;
 import io.quorate.server.replication.snapshot.ChunkStream;
+import io.quorate.server.replication.snapshot.EngineCheckpointFactory;
 import io.quorate.server.replication.snapshot.Manifest;
-import io.quorate.server.replication.snapshot.StateCheckpoints;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A fake node for backup tests. It accepts writes, serves snapshots, and records the digest of its
  * data at every log index.
  */
-final class SourceNode implements CheckpointSource, AutoCloseable {
+final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
   static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
   final Map<Long, String> digests = new ConcurrentHashMap<>();
@@ -79,9 +79,9 @@ final class SourceNode implements CheckpointSource, AutoCloseable {
     engine = Engine.open(directory.resolve("state"), options);
     var origin =
         new CheckpointServer.Origin(
-            new StateCheckpoints(
+            new EngineCheckpointFactory(
                 (target, member) -> engine.checkpoint(target), (into, member) -> List.of()),
-            new StateCheckpoints(
+            new EngineCheckpointFactory(
                 (target, member) -> engine.compactedCheckpoint(target),
                 (into, member) -> List.of()),
             () -> Long.MIN_VALUE);

@@ -7,8 +7,8 @@ import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.bootstrap.HelloClient;
-import io.quorate.server.cluster.status.StatusProbe;
+import io.quorate.server.cluster.bootstrap.DiscoveryClient;
+import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.raft.PeerAddress;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.function.Function;
  * A fake network in which configured addresses respond to Hello and Join requests and all other
  * addresses are unresponsive.
  */
-public final class FakeNetwork implements HelloClient, StatusProbe {
+public final class FakeNetwork implements DiscoveryClient, PeerStatusClient {
   private final Map<String, Function<HelloRequest, HelloReply>> nodes = new ConcurrentHashMap<>();
   private final Map<String, Function<JoinRequest, JoinReply>> leaders = new ConcurrentHashMap<>();
 

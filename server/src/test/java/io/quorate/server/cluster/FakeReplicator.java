@@ -8,10 +8,10 @@ import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.MajorityCommit;
+import io.quorate.server.raft.MajorityCommitPolicy;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.PrimaryCommit;
+import io.quorate.server.raft.PrimaryCommitPolicy;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.Role;
 import java.time.Duration;
@@ -111,8 +111,8 @@ public final class FakeReplicator implements Replicator {
   @Override
   public CommitPolicy commitPolicy() {
     return hasPrimary || replicas != null
-        ? new PrimaryCommit(this, PRIMARY_CONFIG)
-        : MajorityCommit.INSTANCE;
+        ? new PrimaryCommitPolicy(this, PRIMARY_CONFIG)
+        : MajorityCommitPolicy.INSTANCE;
   }
 
   @Override

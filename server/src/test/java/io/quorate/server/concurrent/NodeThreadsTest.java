@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +36,9 @@ class NodeThreadsTest {
 
   @Test
   void aThreadStartedByAnExecutorTaskBelongsToTheSameNode() {
-    BlockingTasks tasks;
+    VirtualThreadExecutor tasks;
     try (var _ = handler.enter()) {
-      tasks = new BlockingTasks("test-");
+      tasks = new VirtualThreadExecutor("test-");
     }
     try (tasks) {
       tasks.execute(() -> NodeThreads.platform().start(NodeThreadsTest::fail));
@@ -66,9 +66,9 @@ class NodeThreadsTest {
 
   @Test
   void anErrorInARequestIsFatalUnlessItIsAStackOverflow() {
-    StatusMapper requests;
+    GrpcErrorMapper requests;
     try (var _ = handler.enter()) {
-      requests = new StatusMapper("n1");
+      requests = new GrpcErrorMapper("n1");
     }
     var _ = requests.toError(new IllegalStateException("a bug"));
     var _ = requests.toError(new StackOverflowError());

@@ -182,8 +182,8 @@ class MetricsTest {
   }
 
   /**
-   * Micrometer keeps only weak references to the objects that its meters read. If such an object
-   * is garbage collected, the counter freezes or the gauge becomes NaN.
+   * Micrometer keeps only weak references to the objects that its meters read. If such an object is
+   * garbage collected, the counter freezes or the gauge becomes NaN.
    */
   @Test
   void meterSourcesSurviveGarbageCollection() {

@@ -23,7 +23,7 @@ class CommitPolicyTest {
   void consensusModeCommitsByMajority() {
     raft.members(List.of(peer("a")), List.of());
 
-    assertSame(MajorityCommit.INSTANCE, selector(Map.of()).get());
+    assertSame(MajorityCommitPolicy.INSTANCE, selector(Map.of()).get());
   }
 
   @Test
@@ -44,7 +44,7 @@ class CommitPolicyTest {
   void aConfiguredPrimaryIsIgnoredWhileThereAreOtherVoters() {
     raft.members(List.of(peer("a"), peer("b")), List.of());
 
-    assertSame(MajorityCommit.INSTANCE, primary().get());
+    assertSame(MajorityCommitPolicy.INSTANCE, primary().get());
   }
 
   @Test
@@ -104,7 +104,7 @@ class CommitPolicyTest {
   }
 
   private CommitPolicySelector selector(Map<String, String> settings) {
-    var peers = new AutoFailoverCommit.Peers(_ -> false, _ -> true, _ -> true, _ -> true);
+    var peers = new AutoFailoverCommitPolicy.Peers(_ -> false, _ -> true, _ -> true, _ -> true);
     return new CommitPolicySelector(raft, FakeReplicator.config(settings), peers);
   }
 }

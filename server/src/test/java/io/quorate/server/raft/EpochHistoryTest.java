@@ -63,8 +63,8 @@ class EpochHistoryTest {
   }
 
   /**
-   * The third primary had replicated only part of the log that the second primary started with.
-   * Its promotion therefore discards the rest of that log.
+   * The third primary had replicated only part of the log that the second primary started with. Its
+   * promotion therefore discards the rest of that log.
    */
   @Test
   void excludesEntriesThatALaterEpochDiscarded() {
@@ -87,8 +87,8 @@ class EpochHistoryTest {
   }
 
   /**
-   * A forced promotion started epoch 3 (an epoch is the tenure of a primary) on a node that did
-   * not know about epoch 2. Writes were acknowledged in epoch 2, so the logs of the two epochs
+   * A forced promotion started epoch 3 (an epoch is the tenure of a primary) on a node that did not
+   * know about epoch 2. Writes were acknowledged in epoch 2, so the logs of the two epochs
    * conflict.
    */
   @Test
@@ -108,8 +108,8 @@ class EpochHistoryTest {
   }
 
   /**
-   * A member's log conflicts with the cluster's if it contains entries from a forced promotion
-   * that the cluster does not know about.
+   * A member's log conflicts with the cluster's if it contains entries from a forced promotion that
+   * the cluster does not know about.
    */
   @Test
   void conflictsWithAnyLogThatContainsAnUnknownForcedEpoch() {

@@ -32,8 +32,8 @@ enum InjectedBug {
    */
   SEAL_REJECTS_NOTHING(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /**
-   * A promotion coordinator that gets no response from its chosen node asks a second node to
-   * become the primary under the same ballot.
+   * A promotion coordinator that gets no response from its chosen node asks a second node to become
+   * the primary under the same ballot.
    */
   TWO_FIRST_PRIMARIES(3, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** A new primary serves requests before enough members have stored its first log entry. */
@@ -67,8 +67,8 @@ enum InjectedBug {
    */
   NO_CONFLICT_CHECK(3, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
   /**
-   * A member that has agreed to one promotion attempt rejects all later attempts, even those with
-   * a higher ballot.
+   * A member that has agreed to one promotion attempt rejects all later attempts, even those with a
+   * higher ballot.
    */
   NO_PREEMPTION(4, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** A removed member does not receive the entry that removes it. */

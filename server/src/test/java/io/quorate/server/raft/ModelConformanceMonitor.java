@@ -53,8 +53,7 @@ public final class ModelConformanceMonitor {
   private final Map<TermIndex, ModelLog> logs = new HashMap<>();
 
   /**
-   * The log prefixes whose last entry is a membership or write quorum change that has taken
-   * effect.
+   * The log prefixes whose last entry is a membership or write quorum change that has taken effect.
    */
   private final Set<ModelLog> inEffect = new HashSet<>();
 
@@ -289,7 +288,7 @@ public final class ModelConformanceMonitor {
    * primary since it sent them.
    *
    * @param fsynced whether the member has persisted the entries and acknowledged them to the
-   * primary
+   *     primary
    */
   public void onReceive(String id, String from, TermIndex end, boolean fsynced) {
     Node node = node(id);
@@ -362,8 +361,8 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Records that a primary has started to use the members and write quorum defined by the log
-   * entry at this position.
+   * Records that a primary has started to use the members and write quorum defined by the log entry
+   * at this position.
    */
   public void onConfigurationUsed(String id, TermIndex at) {
     ModelLog log = log(at);

@@ -102,8 +102,8 @@ final class ModelDecisions {
   }
 
   /**
-   * Returns whether the primary is ready to serve linearizable reads, provided that enough
-   * replicas confirm that it is still the primary.
+   * Returns whether the primary is ready to serve linearizable reads, provided that enough replicas
+   * confirm that it is still the primary.
    */
   boolean servesReads(Node primary) {
     return primary.open() || bug == InjectedBug.READ_AFTER_RESTART;
@@ -127,9 +127,9 @@ final class ModelDecisions {
     };
   }
 
-  Quorums.Loss loss(ModelLog best, long sealed, TermIndex highWatermark) {
+  QuorumCalculator.Loss loss(ModelLog best, long sealed, TermIndex highWatermark) {
     return bug == InjectedBug.LOSSLESS_BY_COPY_COUNT && intersectsWriteQuorums(best, sealed)
-        ? new Quorums.Loss(0, true, false, true)
+        ? new QuorumCalculator.Loss(0, true, false, true)
         : QuorumRules.estimateLoss(best.inDoubt, sealed, best.position, highWatermark);
   }
 

@@ -113,8 +113,8 @@ final class ModelInvariants {
   }
 
   /**
-   * Checks that discarding a node's log in favor of {@code kept} is safe. If the primary that
-   * wrote the log acknowledged writes, an operator must have approved their loss.
+   * Checks that discarding a node's log in favor of {@code kept} is safe. If the primary that wrote
+   * the log acknowledged writes, an operator must have approved their loss.
    */
   void checkDrop(ModelState state, int r, ModelLog kept) {
     ModelLog log = state.nodes[r].log();
@@ -141,7 +141,7 @@ final class ModelInvariants {
           continue; // already reported to the operator
         }
         int lost = highWatermark.length - fork.length;
-        Quorums.Loss loss = decisions.loss(best, sealed, highWatermark.position);
+        QuorumCalculator.Loss loss = decisions.loss(best, sealed, highWatermark.position);
         if (loss.exact() ? loss.known() != lost : loss.known() > lost) {
           throw new Violation(
               3, loss + ", but " + lost + " of " + highWatermark + " are not in " + best);

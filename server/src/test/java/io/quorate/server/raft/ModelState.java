@@ -13,11 +13,11 @@ final class ModelState {
    *
    * @param fsynced the length of the log prefix that is on disk
    * @param promised the ballot of the latest promotion that the node has agreed to, or of the
-   * primary that it follows
+   *     primary that it follows
    * @param restarts the number of times that the node has restarted while it was the primary
    * @param open whether the node is serving as the primary
-   * @param acked the log length that each node has acknowledged to this primary, packed into 4
-   * bits per node
+   * @param acked the log length that each node has acknowledged to this primary, packed into 4 bits
+   *     per node
    */
   record Node(ModelLog log, int fsynced, int promised, int restarts, boolean open, long acked) {
     /** Creates a node whose entire log is on disk. */

@@ -15,9 +15,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the server and the model agree on whether logs have diverged, for random sequences
- * of promotions. The server decides from {@link EpochHistory} metadata, while the model compares
- * the logs themselves.
+ * Checks that the server and the model agree on whether logs have diverged, for random sequences of
+ * promotions. The server decides from {@link EpochHistory} metadata, while the model compares the
+ * logs themselves.
  */
 class QuorumRulesAgreementTest {
   private static final int TREES = 200;
@@ -90,7 +90,8 @@ class QuorumRulesAgreementTest {
         }
         logged.addFirst(replicas(applied));
         List<Configuration> doubted =
-            Quorums.inDoubt(epoch.group, log.position, applied.position, logged, VOTERS).stream()
+            QuorumCalculator.inDoubt(epoch.group, log.position, applied.position, logged, VOTERS)
+                .stream()
                 .map(set -> configuration(set.rule(), set.forced()))
                 .toList();
         boolean discarded =

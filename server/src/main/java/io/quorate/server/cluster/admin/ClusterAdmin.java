@@ -223,9 +223,9 @@ public final class ClusterAdmin implements ClusterApi {
   }
 
   /**
-   * Marks a node as draining, so that the node gives up and avoids leadership, or clears that
-   * mark. The request is forwarded to the named node instead of the leader, because the drain flag
-   * is local to each node.
+   * Marks a node as draining, so that the node gives up and avoids leadership, or clears that mark.
+   * The request is forwarded to the named node instead of the leader, because the drain flag is
+   * local to each node.
    */
   @Override
   public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext call) {

@@ -45,7 +45,7 @@ public final class Bootstrap {
   private final NodeProfile profile;
   private final NodeIdentity identity;
   private final BootstrapState state;
-  private final HelloClient client;
+  private final DiscoveryClient client;
   private volatile String reason = "";
 
   /**
@@ -63,7 +63,7 @@ public final class Bootstrap {
   private long loggedAt = System.nanoTime() - LOG_INTERVAL.toNanos();
 
   public Bootstrap(
-      NodeProfile profile, NodeIdentity identity, BootstrapState state, HelloClient client) {
+      NodeProfile profile, NodeIdentity identity, BootstrapState state, DiscoveryClient client) {
     this.profile = profile;
     this.identity = identity;
     this.state = state;
@@ -156,11 +156,11 @@ public final class Bootstrap {
       Map<String, HelloReply> replies = new TreeMap<>();
       queryMembers(sameMembers ? RESTART_HELLO_TIMEOUT : HELLO_TIMEOUT)
           .forEach((name, response) -> replies.put(name, response.reply()));
-      DirectoryCheck check = check(group, replies, sameMembers);
-      if (check instanceof DirectoryCheck.Mismatch(var message)) {
+      DataDirectoryCheck check = check(group, replies, sameMembers);
+      if (check instanceof DataDirectoryCheck.Mismatch(var message)) {
         throw StartupException.misconfigured(message);
       }
-      if (check instanceof DirectoryCheck.Undecided(var message) && !sameMembers) {
+      if (check instanceof DataDirectoryCheck.Undecided(var message) && !sameMembers) {
         reportWaiting(message);
         pause();
       } else if (!isRemoved(group, replies.values())) {
@@ -174,21 +174,21 @@ public final class Bootstrap {
     throw StartupException.retired(message);
   }
 
-  private DirectoryCheck check(
+  private DataDirectoryCheck check(
       GroupSpec group, Map<String, HelloReply> replies, boolean sameMembers) {
-    DirectoryCheck check =
+    DataDirectoryCheck check =
         sameMembers && profile.initialMembers().isEmpty()
-            ? new DirectoryCheck.Confirmed()
-            : DirectoryCheck.of(profile, identity.directory(), group, replies);
-    confirmed = check instanceof DirectoryCheck.Confirmed;
+            ? new DataDirectoryCheck.Confirmed()
+            : DataDirectoryCheck.of(profile, identity.directory(), group, replies);
+    confirmed = check instanceof DataDirectoryCheck.Confirmed;
     return check;
   }
 
   /**
    * Returns an error message if this node finds, after startup, that its data directory belongs to
-   * a different cluster than the other members do. The node must then stop serving. This can
-   * happen when members that were unresponsive at startup respond later. Once the directory has
-   * been verified, the configured members are no longer queried.
+   * a different cluster than the other members do. The node must then stop serving. This can happen
+   * when members that were unresponsive at startup respond later. Once the directory has been
+   * verified, the configured members are no longer queried.
    */
   public Optional<String> clusterMismatch() {
     // Look for another cluster that expects a member at this address, but only if this node is a
@@ -210,7 +210,7 @@ public final class Bootstrap {
     }
     Map<String, HelloReply> replies = new TreeMap<>();
     queryMembers(HELLO_TIMEOUT).forEach((name, response) -> replies.put(name, response.reply()));
-    return check(formed.get(), replies, true) instanceof DirectoryCheck.Mismatch(var message)
+    return check(formed.get(), replies, true) instanceof DataDirectoryCheck.Mismatch(var message)
         ? Optional.of(message)
         : Optional.empty();
   }
@@ -269,8 +269,8 @@ public final class Bootstrap {
    * list omits this node.
    *
    * @return the group, including this node
-   * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in
-   * the data directory; {@code UNAVAILABLE} for any other failure
+   * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in the
+   *     data directory; {@code UNAVAILABLE} for any other failure
    */
   public GroupSpec rejoin(GroupSpec later) {
     String message = "no leader is responding";
@@ -381,8 +381,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Records why startup is still waiting, for status reports and the log. A new reason is logged
-   * at most once per second, and an unchanged reason is repeated every five seconds.
+   * Records why startup is still waiting, for status reports and the log. A new reason is logged at
+   * most once per second, and an unchanged reason is repeated every five seconds.
    */
   private void reportWaiting(String message) {
     Duration pause = message.equals(reason) ? LOG_INTERVAL : LOG_INTERVAL.dividedBy(5);

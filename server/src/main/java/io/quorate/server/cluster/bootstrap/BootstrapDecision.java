@@ -40,8 +40,8 @@ public sealed interface BootstrapDecision {
   }
 
   /**
-   * The decision to wait and query the other members again, because their responses do not yet
-   * show which cluster this node belongs to.
+   * The decision to wait and query the other members again, because their responses do not yet show
+   * which cluster this node belongs to.
    */
   record Wait(String reason) implements BootstrapDecision {}
 

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * Synchronizes a starting node's choice of Raft group with its responses to other nodes' Hello
  * (discovery) requests. Thread-safe.
  *
- * <p>Suppose that a peer is wiped and restarted, and this node tells the restarted peer that it
- * has no group. A delayed response from before the wipe must not then make this node enter the
- * peer's obsolete group. One lock covers both responding and entering a group to prevent this
- * race. See the package documentation.
+ * <p>Suppose that a peer is wiped and restarted, and this node tells the restarted peer that it has
+ * no group. A delayed response from before the wipe must not then make this node enter the peer's
+ * obsolete group. One lock covers both responding and entering a group to prevent this race. See
+ * the package documentation.
  */
 public final class BootstrapState {
   /** A Hello response, with the value of this node's logical clock when the request was sent. */
@@ -85,7 +85,7 @@ public final class BootstrapState {
    * disk.
    *
    * @param groupId the peer's Raft group ID; this may be this node's own group if the group is not
-   * open yet
+   *     open yet
    * @param address the peer's gRPC address, or empty if the peer did not send it
    */
   public void onPeerConnected(String groupId, String address) {

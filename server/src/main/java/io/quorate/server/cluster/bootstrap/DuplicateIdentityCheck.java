@@ -29,9 +29,10 @@ public final class DuplicateIdentityCheck {
 
   private final NodeProfile profile;
   private final NodeIdentity identity;
-  private final HelloClient client;
+  private final DiscoveryClient client;
 
-  public DuplicateIdentityCheck(NodeProfile profile, NodeIdentity identity, HelloClient client) {
+  public DuplicateIdentityCheck(
+      NodeProfile profile, NodeIdentity identity, DiscoveryClient client) {
     this.profile = profile;
     this.identity = identity;
     this.client = client;

@@ -22,9 +22,9 @@ public final class DrainState implements AutoCloseable {
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How often a leader that an operator has drained retries transferring its leadership. Polling
-   * is needed because no event signals that another voter has become eligible. The interval is
-   * long because each failed attempt pauses writes.
+   * How often a leader that an operator has drained retries transferring its leadership. Polling is
+   * needed because no event signals that another voter has become eligible. The interval is long
+   * because each failed attempt pauses writes.
    */
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
 

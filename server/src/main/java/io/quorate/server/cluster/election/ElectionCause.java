@@ -41,7 +41,7 @@ record ElectionCause(String trigger, String kind, String cause) {
       LeaderTerm former,
       Optional<LeadershipIntent> announced,
       long silenceMs,
-      FailureReport report,
+      LeaderFailureReport report,
       Optional<Stall> ownStall,
       Membership membership) {}
 

@@ -43,8 +43,8 @@ final class ElectionRecordUpdate {
   }
 
   /**
-   * Returns a copy of the election record with {@code from} as the previous leader. This corrects
-   * a record whose author never learned that {@code from} had been the leader.
+   * Returns a copy of the election record with {@code from} as the previous leader. This corrects a
+   * record whose author never learned that {@code from} had been the leader.
    */
   static RecordElection withPreviousLeader(RecordElection election, String from) {
     return new RecordElection(

@@ -46,9 +46,9 @@ public final class ElectionRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionRecorder.class);
 
   /**
-   * How long a new leader waits for the previous leader's message announcing a leadership
-   * transfer. The message uses a different connection than the votes, so it may arrive just after
-   * the election.
+   * How long a new leader waits for the previous leader's message announcing a leadership transfer.
+   * The message uses a different connection than the votes, so it may arrive just after the
+   * election.
    */
   private static final Duration ANNOUNCEMENT_GRACE = Duration.ofMillis(200);
 
@@ -74,7 +74,7 @@ public final class ElectionRecorder {
   private final CommandProposer proposals;
   private final ElectionObservations signals;
   private final StepDownAnnouncements intents;
-  private final FailureReports failureReports;
+  private final LeaderFailureReportCollector failureReports;
   private final InstantSource wallClock;
   private final Executor threads;
 
@@ -99,7 +99,7 @@ public final class ElectionRecorder {
       CommandProposer proposals,
       ElectionObservations signals,
       StepDownAnnouncements intents,
-      FailureReports failureReports,
+      LeaderFailureReportCollector failureReports,
       InstantSource wallClock,
       Executor threads) {
     this.replicator = replicator;
@@ -132,14 +132,14 @@ public final class ElectionRecorder {
     LeaderTerm knownLeader = signals.leaderBefore(term);
     // Ask the voters about the previous leader immediately, because its failure may be brief and
     // no longer observable later.
-    CompletableFuture<FailureReport> pendingReport =
+    CompletableFuture<LeaderFailureReport> pendingReport =
         CompletableFuture.supplyAsync(() -> failureReports.collect(knownLeader, term), threads);
     if (!knownLeader.leader().isEmpty() && !knownLeader.leader().equals(replicator.self())) {
       BlockingWaits.until(
           () -> intents.announcementBefore(knownLeader.term(), term).isPresent(),
           Deadline.after(ANNOUNCEMENT_GRACE));
     }
-    FailureReport report = pendingReport.join();
+    LeaderFailureReport report = pendingReport.join();
     LeaderTerm former = signals.leaderBefore(term); // the voters may know of a more recent leader
     RecordElection election =
         describe(
@@ -158,8 +158,8 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Adds election history records for earlier leaders that lost leadership before they could
-   * record their own election.
+   * Adds election history records for earlier leaders that lost leadership before they could record
+   * their own election.
    */
   private void recordMissed(long term, Deadline deadline) {
     List<RecordElection> recorded = registry.elections(MAX_LISTED);
@@ -180,9 +180,9 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Corrects the election history after missing records have been inserted. The record that
-   * follows an inserted one may name the wrong previous leader, because its author never learned
-   * of the missing election.
+   * Corrects the election history after missing records have been inserted. The record that follows
+   * an inserted one may name the wrong previous leader, because its author never learned of the
+   * missing election.
    */
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
@@ -197,7 +197,7 @@ public final class ElectionRecorder {
 
   /**
    * Returns the records of elections that this node won but could not commit. {@link
-   * FormerLeaderReporter} sends them to the next leader.
+   * LeadershipLossReporter} sends them to the next leader.
    */
   List<RecordElection> unrecorded() {
     return List.copyOf(unrecorded.values());
@@ -211,7 +211,8 @@ public final class ElectionRecorder {
     elections.forEach(election -> unrecorded.remove(election.term(), election));
   }
 
-  private RecordElection describe(LeaderTerm former, long term, long wallMs, FailureReport report) {
+  private RecordElection describe(
+      LeaderTerm former, long term, long wallMs, LeaderFailureReport report) {
     WonElection won = signals.lastWonElection();
     boolean measured = won.term() == term;
     long lastContactNanos = measured ? won.lastContactNanos() : 0;
@@ -259,7 +260,8 @@ public final class ElectionRecorder {
         -1);
   }
 
-  private ElectionCause cause(LeaderTerm former, long term, long silenceMs, FailureReport report) {
+  private ElectionCause cause(
+      LeaderTerm former, long term, long silenceMs, LeaderFailureReport report) {
     long epoch = TermHistory.epochOf(term);
     if (epoch > 1
         && registry.elections(MAX_LISTED).stream()
@@ -314,8 +316,8 @@ public final class ElectionRecorder {
   }
 
   /**
-   * Returns the milliseconds between two instants. Returns -1 if either argument is 0, which
-   * stands for an event that was not observed.
+   * Returns the milliseconds between two instants. Returns -1 if either argument is 0, which stands
+   * for an event that was not observed.
    */
   private static long millis(long fromNanos, long toNanos) {
     return fromNanos == 0 || toNanos == 0 ? -1 : Math.max(0, (toNanos - fromNanos) / 1_000_000);

@@ -128,8 +128,8 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Requests another run of the on_promotion hook if this node is the leader. This is needed when
-   * a former primary comes back, because that node may have undone the hook's effect.
+   * Requests another run of the on_promotion hook if this node is the leader. This is needed when a
+   * former primary comes back, because that node may have undone the hook's effect.
    */
   public void repeatPromotion() {
     repeatRequested.set(true);
@@ -211,8 +211,8 @@ public final class LeadershipHooks implements AutoCloseable {
   }
 
   /**
-   * Stops polling. If this node was the leader, runs the on_demotion hook and waits for the hook
-   * to finish.
+   * Stops polling. If this node was the leader, runs the on_demotion hook and waits for the hook to
+   * finish.
    */
   @Override
   public void close() {

@@ -31,11 +31,11 @@ public final class LeadershipTransfer {
   private static final Duration MAX_TRANSFER_TIME = Duration.ofSeconds(2);
 
   private final Replicator replicator;
-  private final TransferTargets targets;
+  private final LeadershipTransferTargets targets;
   private final StepDownAnnouncer intentPublisher;
 
   public LeadershipTransfer(
-      Replicator replicator, TransferTargets targets, StepDownAnnouncer intentPublisher) {
+      Replicator replicator, LeadershipTransferTargets targets, StepDownAnnouncer intentPublisher) {
     this.replicator = replicator;
     this.targets = targets;
     this.intentPublisher = intentPublisher;
@@ -73,7 +73,7 @@ public final class LeadershipTransfer {
    */
   public LeaderChange stepDown(String trigger, String requestedBy, Deadline deadline) {
     MembershipChanger.requireLeader(replicator);
-    TransferTargets.Candidates choice = targets.rank();
+    LeadershipTransferTargets.Candidates choice = targets.rank();
     if (choice.eligible().isEmpty()) {
       throw RequestException.refused(
           "no voter is eligible to become the leader: "

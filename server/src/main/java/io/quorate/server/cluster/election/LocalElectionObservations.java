@@ -46,8 +46,8 @@ public record LocalElectionObservations(
 
   /**
    * Returns the process pause, disk stall or loss of connectivity that explains why this node lost
-   * leadership in the given term, if any. If this node also won the next election, the time of
-   * that election is used as the end of the term.
+   * leadership in the given term, if any. If this node also won the next election, the time of that
+   * election is used as the end of the term.
    */
   @Override
   public Optional<Stall> stallInTerm(long term) {

@@ -32,7 +32,7 @@ public final class StepDownAnnouncements {
    * or empty if there is none or it was withdrawn.
    *
    * @param leaderTerm the latest term before {@code term} that is known to have had a leader;
-   * announcements from earlier terms are unrelated and ignored
+   *     announcements from earlier terms are unrelated and ignored
    */
   synchronized Optional<LeadershipIntent> announcementBefore(long leaderTerm, long term) {
     if (leaderTerm >= term) {

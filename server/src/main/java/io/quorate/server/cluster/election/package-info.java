@@ -14,12 +14,12 @@
  *
  * <p>The cause of a failure is derived from measurements. The new leader ({@link
  * io.quorate.server.cluster.election.ElectionRecorder}) asks every voter to probe the old leader's
- * process ({@link io.quorate.server.cluster.election.FailureReport}). A refused connection means
- * that the process has exited. An accepted connection without a response means that it is paused. A
- * connection that is neither accepted nor refused means that it is unreachable. An old leader that
- * recovers has better information and reports its own diagnosis ({@link
- * io.quorate.server.cluster.election.FormerLeaderReporter}). A second record for the same term then
- * replaces the first.
+ * process ({@link io.quorate.server.cluster.election.LeaderFailureReport}). A refused connection
+ * means that the process has exited. An accepted connection without a response means that it is
+ * paused. A connection that is neither accepted nor refused means that it is unreachable. An old
+ * leader that recovers has better information and reports its own diagnosis ({@link
+ * io.quorate.server.cluster.election.LeadershipLossReporter}). A second record for the same term
+ * then replaces the first.
  */
 @NullMarked
 package io.quorate.server.cluster.election;

@@ -5,9 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Rate-limits fast failover (starting an election before the election timeout), to bound the
- * effect of false alarms. At most one early election is allowed per leader and term. Early
- * elections against the same leader process must also be at least {@link #MIN_INTERVAL} apart. Not
+ * Rate-limits fast failover (starting an election before the election timeout), to bound the effect
+ * of false alarms. At most one early election is allowed per leader and term. Early elections
+ * against the same leader process must also be at least {@link #MIN_INTERVAL} apart. Not
  * thread-safe.
  */
 final class FailoverRateLimiter {

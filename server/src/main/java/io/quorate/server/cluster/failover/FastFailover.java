@@ -74,13 +74,13 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private final int priority;
   private final Logger log;
 
-  private final SuspicionLog suspicionLog = new SuspicionLog();
+  private final ProcessExitObservations suspicionLog = new ProcessExitObservations();
 
   /** The term in which the connection to each peer broke, keyed by peer ID. */
   private final Map<String, Long> disconnectTerms = new ConcurrentHashMap<>();
 
   // Accessed only by the events thread.
-  private final SuspicionTracker suspicions = new SuspicionTracker();
+  private final LeaderSuspicionTracker suspicions = new LeaderSuspicionTracker();
   private final FailoverRateLimiter damper = new FailoverRateLimiter();
   private FirstDetection firstDetection = new FirstDetection("", 0, false);
 

@@ -11,8 +11,8 @@
  * applies.
  *
  * <p>A follower that has lost the leader notifies the other voters. Once a majority has lost it
- * ({@link io.quorate.server.cluster.failover.SuspicionTracker}), the voter with the longest log
- * starts an election ({@link io.quorate.server.cluster.failover.FastFailover}). The next voter
+ * ({@link io.quorate.server.cluster.failover.LeaderSuspicionTracker}), the voter with the longest
+ * log starts an election ({@link io.quorate.server.cluster.failover.FastFailover}). The next voter
  * starts one only if nothing has happened 250 ms later, because a split vote costs more time than
  * the election timeout would.
  *

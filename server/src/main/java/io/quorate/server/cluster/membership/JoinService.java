@@ -125,14 +125,14 @@ public final class JoinService {
               + "\"; correct the cluster or members setting on that node");
     }
     MembershipChanger.requireLeader(replicator);
-    if (VersionMonitor.supportedVersion(peer) < reconciler.entryVersion()) {
+    if (LogEntryVersionNegotiator.supportedVersion(peer) < reconciler.entryVersion()) {
       throw RequestException.refused(
           "the log has entries of version "
               + reconciler.entryVersion()
               + ", but "
               + peer.getName()
               + " supports only up to version "
-              + VersionMonitor.supportedVersion(peer)
+              + LogEntryVersionNegotiator.supportedVersion(peer)
               + "; upgrade it");
     }
     Membership membership = replicator.membership();
@@ -217,7 +217,7 @@ public final class JoinService {
                 });
       }
     }
-    var _ = LearnerRemoval.replacedBy(replicator, health, PeerAddress.of(peer));
+    var _ = LearnerRemovalCheck.replacedBy(replicator, health, PeerAddress.of(peer));
   }
 
   private GroupSpec prospectiveGroup(Membership membership, PeerAddress peer) {

@@ -95,10 +95,10 @@ public final class MemberRegistrar {
   }
 
   /**
-   * Proposes adding or updating the peer in the replicated member registry. A registered peer
-   * keeps its intended role, and a new peer gets the role from its configuration. The witness role
-   * is an exception: it always follows the configuration, which may have changed between the
-   * peer's registration and its first startup in the cluster.
+   * Proposes adding or updating the peer in the replicated member registry. A registered peer keeps
+   * its intended role, and a new peer gets the role from its configuration. The witness role is an
+   * exception: it always follows the configuration, which may have changed between the peer's
+   * registration and its first startup in the cluster.
    */
   CompletableFuture<AppliedCommand> register(Identity peer) {
     RegisterNode known = registry.nodes().get(peer.getNodeId());

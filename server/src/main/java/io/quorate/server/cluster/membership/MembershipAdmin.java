@@ -190,7 +190,7 @@ public final class MembershipAdmin {
           Target target = Target.without(membership, Set.of(peer.id()));
           check(membership, target, force);
           if (!force) {
-            LearnerRemoval.check(replicator, health, peer.id());
+            LearnerRemovalCheck.check(replicator, health, peer.id());
           }
           return Optional.of(target);
         });
@@ -246,7 +246,7 @@ public final class MembershipAdmin {
     }
     if (!force) {
       requireWriteQuorum(target);
-      LearnerPromotion.missingQuorumReason(membership, target, health, Set.of())
+      LearnerPromotionCheck.missingQuorumReason(membership, target, health, Set.of())
           .ifPresent(
               reason -> {
                 throw RequestException.refused(reason + "; use --force to try anyway");

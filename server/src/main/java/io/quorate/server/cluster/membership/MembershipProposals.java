@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
  * Proposes the leader's node registrations and election records to the log. Thread-safe.
  *
  * <p>A primary cannot commit while it has too few replicas for its write quorum. The caller is the
- * component that adds replicas, so waiting for the commit would deadlock. In that case the
- * proposal is reported as successful immediately. A proposal that was definitely not applied is
- * then retried in the background, and a permanent failure is logged as a warning.
+ * component that adds replicas, so waiting for the commit would deadlock. In that case the proposal
+ * is reported as successful immediately. A proposal that was definitely not applied is then retried
+ * in the background, and a permanent failure is logged as a warning.
  */
 public final class MembershipProposals implements CommandProposer {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipProposals.class);

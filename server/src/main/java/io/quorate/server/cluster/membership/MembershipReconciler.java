@@ -6,7 +6,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.LogEntryVersions;
-import io.quorate.server.cluster.membership.LearnerPromotion.Verdict;
+import io.quorate.server.cluster.membership.LearnerPromotionCheck.Verdict;
 import io.quorate.server.cluster.membership.MembershipChanger.Target;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CoalescingSignal;
@@ -41,8 +41,8 @@ public final class MembershipReconciler implements AutoCloseable {
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * The key under which repeated log messages are suppressed if they concern no particular peer.
-   * It cannot collide with a peer ID, which is never empty.
+   * The key under which repeated log messages are suppressed if they concern no particular peer. It
+   * cannot collide with a peer ID, which is never empty.
    */
   private static final String THIS_NODE = "";
 
@@ -53,7 +53,7 @@ public final class MembershipReconciler implements AutoCloseable {
   private final MemberRegistrar registration;
   private final PeerHealth health;
   private final CommandProposer proposals;
-  private final VersionMonitor versionMonitor;
+  private final LogEntryVersionNegotiator versionMonitor;
 
   /**
    * The peers that were admitted as learners but are not in the Raft configuration yet, keyed by
@@ -61,7 +61,7 @@ public final class MembershipReconciler implements AutoCloseable {
    */
   private final Map<String, Expected> expected = new ConcurrentHashMap<>();
 
-  private final MemberBackoff backoff;
+  private final MembershipChangeBackoff backoff;
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
 
   /**
@@ -97,8 +97,8 @@ public final class MembershipReconciler implements AutoCloseable {
     this.registration = registration;
     this.health = health;
     this.proposals = proposals;
-    this.versionMonitor = new VersionMonitor(replicator, health, versions);
-    this.backoff = new MemberBackoff(nanoTime);
+    this.versionMonitor = new LogEntryVersionNegotiator(replicator, health, versions);
+    this.backoff = new MembershipChangeBackoff(nanoTime);
   }
 
   public void start() {
@@ -282,7 +282,7 @@ public final class MembershipReconciler implements AutoCloseable {
     if (membership.peer(peer.id()).isPresent()) {
       return Optional.empty();
     }
-    Set<String> replaced = LearnerRemoval.replacedBy(replicator, health, peer);
+    Set<String> replaced = LearnerRemovalCheck.replacedBy(replicator, health, peer);
     return Optional.of(Target.without(membership, replaced).plusLearner(peer));
   }
 
@@ -302,7 +302,7 @@ public final class MembershipReconciler implements AutoCloseable {
   private boolean promote(String learner) {
     String logPrefix =
         replicator.membership().nameOf(learner) + " has not been promoted to voter yet";
-    Verdict verdict = LearnerPromotion.of(replicator.membership(), learner, health);
+    Verdict verdict = LearnerPromotionCheck.of(replicator.membership(), learner, health);
     if (verdict instanceof Verdict.Deferred(var reason)) {
       backoff.recordWaiting(learner, reason);
       logOnce(learner, logPrefix, reason);
@@ -332,7 +332,7 @@ public final class MembershipReconciler implements AutoCloseable {
         membership ->
             membership.voters().contains(learner) || !condition.test(learner)
                 ? Optional.empty()
-                : switch (LearnerPromotion.of(membership, learner, health)) {
+                : switch (LearnerPromotionCheck.of(membership, learner, health)) {
                   case Verdict.Approved(var target) -> Optional.of(target);
                   case Verdict.Deferred(var reason) -> throw RequestException.refused(reason);
                 });

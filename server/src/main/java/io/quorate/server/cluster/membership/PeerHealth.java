@@ -3,8 +3,8 @@ package io.quorate.server.cluster.membership;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
-import io.quorate.server.cluster.bootstrap.HelloClient;
-import io.quorate.server.cluster.status.StatusProbe;
+import io.quorate.server.cluster.bootstrap.DiscoveryClient;
+import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
@@ -33,8 +33,8 @@ public final class PeerHealth {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replicator replicator;
-  private final HelloClient client;
-  private final StatusProbe probe;
+  private final DiscoveryClient client;
+  private final PeerStatusClient probe;
   private final Supplier<Identity> self;
 
   private final Duration replaceAfter;
@@ -53,8 +53,8 @@ public final class PeerHealth {
    */
   public PeerHealth(
       Replicator replicator,
-      HelloClient client,
-      StatusProbe probe,
+      DiscoveryClient client,
+      PeerStatusClient probe,
       Supplier<Identity> self,
       Duration replaceAfter) {
     this.replicator = replicator;
@@ -105,8 +105,8 @@ public final class PeerHealth {
 
   /**
    * Asks the peer whether it has applied the log entry with the current Raft configuration. The
-   * match index alone cannot show this, because the peer may still be installing a snapshot, or
-   * may have been wiped after acknowledging the entry. Blocks for up to one second.
+   * match index alone cannot show this, because the peer may still be installing a snapshot, or may
+   * have been wiped after acknowledging the entry. Blocks for up to one second.
    */
   boolean hasApplied(String id) {
     try {
@@ -161,8 +161,8 @@ public final class PeerHealth {
 
   /**
    * Returns whether the peer's data directory was wiped, as shown by a node with the same name but
-   * a new ID responding at the peer's address. A node with a different name proves nothing,
-   * because the peer may have moved. Blocks for up to one second.
+   * a new ID responding at the peer's address. A node with a different name proves nothing, because
+   * the peer may have moved. Blocks for up to one second.
    */
   boolean isWiped(PeerAddress peer) {
     boolean nameUnknown = peer.name().equals(peer.id());

@@ -6,13 +6,13 @@
  * io.quorate.server.cluster.membership.JoinService}), receives the group with itself listed as a
  * learner, and starts. Only then does the leader add it, because Raft cannot add a peer that does
  * not respond. If either node fails in between, the peer notices that it is not listed and repeats
- * the request ({@link io.quorate.server.cluster.membership.AdmissionMonitor}). Failed changes are
- * retried with exponential backoff ({@code MemberBackoff}).
+ * the request ({@link io.quorate.server.cluster.membership.OwnMembershipMonitor}). Failed changes
+ * are retried with exponential backoff ({@code MembershipChangeBackoff}).
  *
  * <p><b>Removal.</b> The replicated registry remembers the IDs of removed and replaced members, and
  * they are never admitted again. This is necessary because a node cannot tell by itself whether it
  * was removed or never added. A primary's replica is not removed or replaced while members that
- * would not learn of the change could promote a new primary ({@code LearnerRemoval}).
+ * would not learn of the change could promote a new primary ({@code LearnerRemovalCheck}).
  *
  * <p><b>Promotion and replacement.</b> The leader's {@link
  * io.quorate.server.cluster.membership.MembershipReconciler} promotes a learner that is intended to

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
  */
 public final class DiskFullPolicy {
   /**
-   * How many calls to {@link #poll} pass between queries of the other members' disk space, for
-   * each level of local free space. The fuller the local disk, the more often the other members
-   * are checked.
+   * How many calls to {@link #poll} pass between queries of the other members' disk space, for each
+   * level of local free space. The fuller the local disk, the more often the other members are
+   * checked.
    */
   private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);

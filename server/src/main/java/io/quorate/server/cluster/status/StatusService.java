@@ -33,10 +33,10 @@ public final class StatusService {
   private final String cluster;
   private final Replicator replicator;
   private final Supplier<NodeStatus> local;
-  private final StatusProbe probe;
+  private final PeerStatusClient probe;
 
   public StatusService(
-      String cluster, Replicator replicator, Supplier<NodeStatus> local, StatusProbe probe) {
+      String cluster, Replicator replicator, Supplier<NodeStatus> local, PeerStatusClient probe) {
     this.cluster = cluster;
     this.replicator = replicator;
     this.local = local;
@@ -66,7 +66,7 @@ public final class StatusService {
     return view(deadline)
         .thenApply(
             view -> {
-              return OkToStop.evaluate(view, member(view.membership(), node));
+              return OkToStopCheck.evaluate(view, member(view.membership(), node));
             });
   }
 
@@ -110,7 +110,7 @@ public final class StatusService {
                         .build());
   }
 
-  private CompletableFuture<ClusterView> view(Deadline deadline) {
+  private CompletableFuture<ClusterStatusSnapshot> view(Deadline deadline) {
     Membership membership = replicator.membership();
     Duration timeout =
         Stream.of(STATUS_TIMEOUT, deadline.remaining().dividedBy(2)).min(Duration::compareTo).get();
@@ -142,7 +142,7 @@ public final class StatusService {
               Map<String, NodeStatus> statuses = new HashMap<>();
               pending.forEach(
                   (id, response) -> response.join().ifPresent(status -> statuses.put(id, status)));
-              return new ClusterView(
+              return new ClusterStatusSnapshot(
                   replicator.self(),
                   membership,
                   statuses,

@@ -15,7 +15,7 @@ import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.ratis.WarmupGroup;
 import io.quorate.server.raft.ratis.WarmupMember;
 import io.quorate.server.request.write.Proposer;
-import io.quorate.server.request.write.WriteConcerns;
+import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteReplies;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
@@ -102,13 +102,13 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * Starts the JIT warm-up on a new thread.
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
-   * @param useful whether the node would benefit from a warm-up and has disk capacity for one.
-   * This is checked just before the warm-up begins. It is also checked before waiting for idle
-   * CPUs, because that wait would distort a leader's own CPU load measurements
+   * @param useful whether the node would benefit from a warm-up and has disk capacity for one. This
+   *     is checked just before the warm-up begins. It is also checked before waiting for idle CPUs,
+   *     because that wait would distort a leader's own CPU load measurements
    */
   public static FailoverJitWarmup start(Path directory, BooleanSupplier useful) {
     long extra = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
-    return start(directory, MIN_DELAY.plusMillis(extra), new CpuLoad()::isHigh, useful);
+    return start(directory, MIN_DELAY.plusMillis(extra), new CpuLoadMonitor()::isHigh, useful);
   }
 
   static FailoverJitWarmup start(
@@ -209,7 +209,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
           new WriteService(
               leader,
               proposer,
-              new WriteConcerns(leader, new ReplicationTracker(Runnable::run), id -> false),
+              new WriteConcernWaiter(leader, new ReplicationTracker(Runnable::run), id -> false),
               (requests, call, replyExecutor) ->
                   Collections.nCopies(
                       requests.size(),

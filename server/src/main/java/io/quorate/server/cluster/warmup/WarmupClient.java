@@ -17,7 +17,7 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.rpc.Dialer;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -51,7 +51,7 @@ public final class WarmupClient {
       int requests,
       BooleanSupplier stopping)
       throws IOException, InterruptedException {
-    StatusMapper errors = new StatusMapper("warmup");
+    GrpcErrorMapper errors = new GrpcErrorMapper("warmup");
     GrpcServer server = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
     KvService kv = new KvService(writes, reads, topology, errors);
     server.add(kv);

@@ -13,7 +13,7 @@ import io.quorate.server.transport.peer.PeerConnectionListener;
 import io.quorate.server.transport.peer.PeerConnectionManager;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
 import io.quorate.server.transport.rpc.Dialer;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,7 +40,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         KindCase.LEADER_LOST,
         (peer, frame) -> failover.onLeaderLostReport(peer, frame.getLeaderLost()));
     int port = member.membership().peer(member.self()).map(WarmupNode::port).orElseThrow();
-    server = new GrpcServer("127.0.0.1", port, Dialer.MAX_FRAME_BYTES, new StatusMapper("warmup"));
+    server =
+        new GrpcServer("127.0.0.1", port, Dialer.MAX_FRAME_BYTES, new GrpcErrorMapper("warmup"));
     server.add(
         new NodeGrpc.NodeImplBase() {
           @Override

@@ -15,31 +15,31 @@ import io.quorate.server.cluster.StateClusterRegistry;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
-import io.quorate.server.cluster.election.FormerLeaderReporter;
+import io.quorate.server.cluster.election.LeadershipLossReporter;
 import io.quorate.server.cluster.election.LocalElectionObservations;
-import io.quorate.server.cluster.election.PeerFailureReports;
+import io.quorate.server.cluster.election.PeerLeaderFailureReportCollector;
 import io.quorate.server.cluster.election.SelfFencing;
-import io.quorate.server.cluster.membership.AdmissionMonitor;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.membership.MemberRegistrar;
 import io.quorate.server.cluster.membership.MembershipAdmin;
 import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.cluster.membership.MembershipProposals;
 import io.quorate.server.cluster.membership.MembershipReconciler;
+import io.quorate.server.cluster.membership.OwnMembershipMonitor;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.stall.DiskStallHistory;
 import io.quorate.server.cluster.stall.PauseMonitor;
 import io.quorate.server.cluster.stall.StallDiagnosis;
-import io.quorate.server.cluster.status.LocalStatus;
+import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
-import io.quorate.server.concurrent.BlockingTasks;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.disk.DiskWatchdog;
 import io.quorate.server.transport.peer.GrpcPeerAdminClient;
-import io.quorate.server.transport.peer.StatusClient;
+import io.quorate.server.transport.peer.GrpcPeerStatusClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -55,24 +55,24 @@ final class ClusterManager implements AutoCloseable {
   private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
 
   final JoinService joinService;
-  final LocalStatus localStatus;
+  final LocalNodeStatusSupplier localStatus;
   final ClusterAdmin api;
 
-  private final GroupCore core;
+  private final GroupCoreComponents core;
   private final RatisGroup replicator;
-  private final GroupLeadership leadership;
+  private final LeaderStepDownHandler leadership;
   private final DiskStallHistory stalls = new DiskStallHistory();
   private final LocalElectionObservations signals;
-  private final BlockingTasks threads;
+  private final VirtualThreadExecutor threads;
   private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
-  private final AdmissionMonitor admission;
+  private final OwnMembershipMonitor admission;
   private final DrainState drain;
   private final ElectionRecorder elections;
 
   ClusterManager(
-      GroupCore core,
-      GroupLeadership leadership,
+      GroupCoreComponents core,
+      LeaderStepDownHandler leadership,
       RequestPipeline requests,
       ConsistencyChecks checks) {
     this.core = core;
@@ -86,13 +86,13 @@ final class ClusterManager implements AutoCloseable {
                     new PauseMonitor(core.config.raft().electionTimeoutMin().dividedBy(2))),
                 stalls),
             core.config.raft().electionTimeoutMax().multipliedBy(2));
-    PeerFailureReports failureReports =
-        new PeerFailureReports(
+    PeerLeaderFailureReportCollector failureReports =
+        new PeerLeaderFailureReportCollector(
             replicator,
             core.failover,
             core.peerConnections,
-            core.resources.add(new BlockingTasks("quorate-election-")));
-    this.threads = new BlockingTasks("topology-");
+            core.resources.add(new VirtualThreadExecutor("quorate-election-")));
+    this.threads = new VirtualThreadExecutor("topology-");
     NodeProfile profile = core.node.profile();
     PeerHealth health = leadership.health;
     ClusterRegistry registry = new StateClusterRegistry(core.state::view);
@@ -104,7 +104,7 @@ final class ClusterManager implements AutoCloseable {
         new MembershipReconciler(
             replicator, reconfiguration, registration, health, proposals, core.versions);
     this.admission =
-        new AdmissionMonitor(
+        new OwnMembershipMonitor(
             profile, replicator, health, core.node.helloClient(), leadership.self, this::onRemoved);
     this.joinService =
         new JoinService(profile, replicator, health, registration, reconciler, threads);
@@ -120,18 +120,21 @@ final class ClusterManager implements AutoCloseable {
             InstantSource.system(),
             threads);
     this.localStatus =
-        new LocalStatus(
+        new LocalNodeStatusSupplier(
             profile,
             replicator,
             core.state,
             drain::isDraining,
             reconciler::pendingReasons,
-            new MemberStatusFields(core, checks.checker)::addTo);
+            new NodeStatusPopulator(core, checks.checker)::addTo);
     this.api =
         new ClusterAdmin(
             replicator,
             new StatusService(
-                profile.cluster(), replicator, localStatus, new StatusClient(core.peerConnections)),
+                profile.cluster(),
+                replicator,
+                localStatus,
+                new GrpcPeerStatusClient(core.peerConnections)),
             elections,
             leadership.transfer,
             drain,
@@ -144,14 +147,14 @@ final class ClusterManager implements AutoCloseable {
         status -> status.addAllWaitingReplacements(joinService.waitingReplacements()));
   }
 
-  private static CommandProposer newProposals(GroupCore core, RequestPipeline requests) {
+  private static CommandProposer newProposals(GroupCoreComponents core, RequestPipeline requests) {
     return new MembershipProposals(
         command -> {
           if (command instanceof Command.RegisterNode node) {
             core.memberCache.onRegistrationProposed(node);
           }
           return core.proposer
-              .propose(command, Deadline.after(GroupCore.PROPOSAL_TIMEOUT))
+              .propose(command, Deadline.after(GroupCoreComponents.PROPOSAL_TIMEOUT))
               .thenApply(Proposer.ProposalResult::applied);
         },
         requests::lacksReplicas,
@@ -159,7 +162,7 @@ final class ClusterManager implements AutoCloseable {
         CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
   }
 
-  private void registerPeerHandlers(PeerFailureReports failureReports) {
+  private void registerPeerHandlers(PeerLeaderFailureReportCollector failureReports) {
     core.dispatcher.onRequest(
         KindCase.STATUS_REQUEST,
         (_, _) ->
@@ -192,8 +195,8 @@ final class ClusterManager implements AutoCloseable {
             core.config.node().dataDir(),
             core.config.disk().stallTimeout(),
             new SelfFencing(replicator, stalls, leadership)));
-    FormerLeaderReporter report =
-        new FormerLeaderReporter(
+    LeadershipLossReporter report =
+        new LeadershipLossReporter(
             replicator,
             signals,
             elections,

@@ -8,7 +8,7 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.consistency.ScrubCoordinator;
-import io.quorate.server.replication.consistency.ScrubSnapshot;
+import io.quorate.server.replication.consistency.ScrubParticipant;
 import io.quorate.server.request.write.Proposer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +23,10 @@ final class ConsistencyChecks {
   final ConsistencyChecker checker;
   final ScrubCoordinator scrub;
 
-  private final GroupCore core;
-  private final ScrubSnapshot scrubSnapshot;
+  private final GroupCoreComponents core;
+  private final ScrubParticipant scrubSnapshot;
 
-  ConsistencyChecks(GroupCore core, GroupLeadership leadership) {
+  ConsistencyChecks(GroupCoreComponents core, LeaderStepDownHandler leadership) {
     this.core = core;
     this.checker =
         core.resources.add(
@@ -38,7 +38,7 @@ final class ConsistencyChecks {
                 core.config.replication().corruptCheckInterval(),
                 System::nanoTime));
     this.scrubSnapshot =
-        core.resources.add(new ScrubSnapshot(core.state, leadership::haltForWrongData));
+        core.resources.add(new ScrubParticipant(core.state, leadership::haltForWrongData));
     this.scrub =
         core.resources.add(
             new ScrubCoordinator(
@@ -71,7 +71,7 @@ final class ConsistencyChecks {
    */
   private CompletableFuture<Long> proposeDigestMark() {
     return core.proposer
-        .propose(new Command.DigestMark(), Deadline.after(GroupCore.PROPOSAL_TIMEOUT))
+        .propose(new Command.DigestMark(), Deadline.after(GroupCoreComponents.PROPOSAL_TIMEOUT))
         .thenApply(Proposer.ProposalResult::entryIndex);
   }
 

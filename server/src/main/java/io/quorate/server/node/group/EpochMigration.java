@@ -12,7 +12,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.raft.ratis.EpochLogMigration;
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
 import io.quorate.server.raft.ratis.log.OfflineLogEditor;
@@ -127,8 +127,8 @@ public final class EpochMigration {
 
   /**
    * Prepares this node's files for following a newly promoted primary. The node keeps the log
-   * prefix that it shares with that primary, or else replaces its data with a snapshot. Returns
-   * the log position at which the local data then ends.
+   * prefix that it shares with that primary, or else replaces its data with a snapshot. Returns the
+   * log position at which the local data then ends.
    */
   private static TermIndex joinEpoch(
       NodeContext node,
@@ -188,8 +188,8 @@ public final class EpochMigration {
   /**
    * Saves the writes after the log position {@code split}, which the cluster has rolled back, to
    * files that the operator can inspect. After a crash, the data on disk may lack the last writes,
-   * so the remaining log entries are first applied to a copy of the data. A witness has no data,
-   * so it saves only the operations and not their effect on keys.
+   * so the remaining log entries are first applied to a copy of the data. A witness has no data, so
+   * it saves only the operations and not their effect on keys.
    */
   private static void saveRolledBackWrites(
       NodeContext node,
@@ -227,8 +227,8 @@ public final class EpochMigration {
   }
 
   /**
-   * Replaces the local data with a downloaded backup if a suitable one exists, and otherwise with
-   * a snapshot from another member. Returns the last log position that the new data covers.
+   * Replaces the local data with a downloaded backup if a suitable one exists, and otherwise with a
+   * snapshot from another member. Returns the last log position that the new data covers.
    */
   private static TermIndex replaceState(
       NodeContext node,
@@ -339,7 +339,7 @@ public final class EpochMigration {
         group.with(List.copyOf(members.values())),
         end,
         applied,
-        Quorums.inDoubt(
+        QuorumCalculator.inDoubt(
             group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
         false,
         groupDirectory.isWitness(false) ? GroupPromotionParticipant.WITNESS_INELIGIBLE_REASON : "",

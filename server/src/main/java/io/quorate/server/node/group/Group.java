@@ -12,7 +12,7 @@ import io.quorate.server.api.TopologySource;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
 import io.quorate.server.cluster.membership.JoinService;
-import io.quorate.server.cluster.settings.SettingWarnings;
+import io.quorate.server.cluster.settings.OverriddenSettingWarnings;
 import io.quorate.server.cluster.settings.SettingsPublisher;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
@@ -37,16 +37,16 @@ public final class Group implements AutoCloseable {
   private static final Duration REGISTRY_INTERVAL = Duration.ofMillis(200);
   private static final Duration FULL_DISKS_INTERVAL = Duration.ofMillis(200);
 
-  final GroupCore core;
+  final GroupCoreComponents core;
   final RequestPipeline requests;
   final GroupStorage storage;
 
-  private final GroupLeadership leadership;
+  private final LeaderStepDownHandler leadership;
   private final ConsistencyChecks checks;
   private final ReplicationMonitor monitor;
   private final ClusterManager cluster;
   private final MemberHealth health;
-  private final SettingWarnings settingWarnings;
+  private final OverriddenSettingWarnings settingWarnings;
 
   /**
    * Opens the local state. The node does not participate in the group until {@link #start} is
@@ -56,8 +56,8 @@ public final class Group implements AutoCloseable {
    *     partway
    */
   Group(NodeContext node, GroupSpec group, CloseableStack resources) throws IOException {
-    this.core = new GroupCore(node, group, resources);
-    this.leadership = new GroupLeadership(core);
+    this.core = new GroupCoreComponents(node, group, resources);
+    this.leadership = new LeaderStepDownHandler(core);
     this.checks = new ConsistencyChecks(core, leadership);
     this.monitor = new ReplicationMonitor(core, checks.checker);
     this.requests = new RequestPipeline(core);
@@ -65,7 +65,7 @@ public final class Group implements AutoCloseable {
     this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));
     this.health = new MemberHealth(core, requests.reader, cluster.api);
     this.settingWarnings =
-        new SettingWarnings(
+        new OverriddenSettingWarnings(
             core.config,
             core.replicator,
             core.witness,
@@ -122,7 +122,9 @@ public final class Group implements AutoCloseable {
                     : SettingsPublisher.withMinimalChangeLog(settings)));
     resources.add(
         new PeriodicTask(
-            "quorate-setting-warnings", SettingWarnings.LOG_INTERVAL, settingWarnings::logChanges));
+            "quorate-setting-warnings",
+            OverriddenSettingWarnings.LOG_INTERVAL,
+            settingWarnings::logChanges));
     resources.add(
         new PeriodicTask(
             "quorate-full-disks",

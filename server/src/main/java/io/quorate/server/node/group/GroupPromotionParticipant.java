@@ -6,10 +6,10 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.raft.EffectiveMode;
+import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
-import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.raft.ratis.EpochLogMigration;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.raft.ratis.log.OfflineLogEditor;
@@ -37,8 +37,8 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     Optional<Group> current();
 
     /**
-     * Opens the Raft group in the given epoch (the tenure of a primary), or switches the open
-     * group to that epoch. See {@link PromotionParticipant#enter}.
+     * Opens the Raft group in the given epoch (the tenure of a primary), or switches the open group
+     * to that epoch. See {@link PromotionParticipant#enter}.
      */
     void enter(GroupSpec group) throws IOException;
 
@@ -59,7 +59,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     this.lifecycle = lifecycle;
   }
 
-  private Optional<GroupCore> openCore() {
+  private Optional<GroupCoreComponents> openCore() {
     return lifecycle.current().map(group -> group.core);
   }
 
@@ -91,7 +91,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   }
 
   private static ParticipantState stateOf(Group group) throws IOException {
-    GroupCore core = group.core;
+    GroupCoreComponents core = group.core;
     RatisGroup replicator = core.replicator;
     core.memberCache.refresh();
     // Read the applied position before the end of the log, so that the applied position is never
@@ -110,7 +110,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
         group.spec(),
         end,
         highWatermark,
-        Quorums.inDoubt(replicator.origin(), end, highWatermark, logged, voters),
+        QuorumCalculator.inDoubt(replicator.origin(), end, highWatermark, logged, voters),
         replicator.leadership().ready() && group.requests.leaderWriteRejection().isEmpty(),
         Optional.of(WITNESS_INELIGIBLE_REASON)
             .filter(_ -> core.witness)
@@ -124,11 +124,12 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
 
   /**
    * Adds the current replication mode to the state that this node reports to a promotion
-   * coordinator. With automatic failover, the log does not record the replication mode, but the
-   * new primary needs to know it.
+   * coordinator. With automatic failover, the log does not record the replication mode, but the new
+   * primary needs to know it.
    */
   private ParticipantState withMode(ParticipantState local) {
-    EffectiveMode mode = EffectiveMode.elected(config.replication(), local.group());
+    EffectiveReplicationMode mode =
+        EffectiveReplicationMode.elected(config.replication(), local.group());
     return new ParticipantState(
         local.group(),
         local.end(),
@@ -144,7 +145,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
 
   @Override
   public void entriesAfter(long index, Consumer<Entry> consumer) throws IOException {
-    Optional<GroupCore> open = openCore();
+    Optional<GroupCoreComponents> open = openCore();
     if (open.isPresent()) {
       open.get().replicator.log().entriesAfter(index, (entry, _) -> consumer.accept(entry));
     } else {
@@ -156,7 +157,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
 
   @Override
   public void yieldTo(String replica, Duration timeout) {
-    GroupCore core = openCore().orElse(null);
+    GroupCoreComponents core = openCore().orElse(null);
     if (core == null || !core.isLeader()) {
       return;
     }
@@ -173,10 +174,10 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   }
 
   /**
-   * Returns whether the replica has stored this node's entire log, and this node has applied all
-   * of that log.
+   * Returns whether the replica has stored this node's entire log, and this node has applied all of
+   * that log.
    */
-  private static boolean isCaughtUp(GroupCore core, String replica) {
+  private static boolean isCaughtUp(GroupCoreComponents core, String replica) {
     long end = core.replicator.log().end().index();
     return (replica.equals(core.replicator.self()) || core.replicator.matchIndex(replica) >= end)
         && core.state.applied().index() >= end;
@@ -184,7 +185,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
 
   @Override
   public void seal() {
-    GroupCore core = openCore().orElse(null);
+    GroupCoreComponents core = openCore().orElse(null);
     if (core != null
         && !(core.replicator.commitPolicy().hasRecordedPrimary()
             && core.replicator.epochs().seal())) {
@@ -193,13 +194,13 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   }
 
   /**
-   * Returns whether a leader is known or can be expected without another promotion. A leader can
-   * be expected once this node has applied an entry of the current epoch. Also returns true while
-   * the Raft group is closed.
+   * Returns whether a leader is known or can be expected without another promotion. A leader can be
+   * expected once this node has applied an entry of the current epoch. Also returns true while the
+   * Raft group is closed.
    */
   @Override
   public boolean hasLeader() {
-    GroupCore core = openCore().orElse(null);
+    GroupCoreComponents core = openCore().orElse(null);
     if (core == null) {
       return true;
     }

@@ -3,15 +3,15 @@ package io.quorate.server.node.group;
 import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.raft.ratis.DivisionSupervisor;
 import io.quorate.server.raft.ratis.LogPurger;
-import io.quorate.server.raft.ratis.log.LocalLog;
+import io.quorate.server.raft.ratis.RaftMemberSupervisor;
 import io.quorate.server.raft.ratis.log.LogRetention;
 import io.quorate.server.raft.ratis.log.LogRetentionByCount;
-import io.quorate.server.replication.monitor.MinMatchIndex;
+import io.quorate.server.raft.ratis.log.RaftLogDiskUsage;
+import io.quorate.server.replication.monitor.MinMatchIndexTracker;
 import io.quorate.server.replication.snapshot.CheckpointInstaller;
 import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.SnapshotSource;
+import io.quorate.server.replication.snapshot.LocalCheckpointProvider;
 import io.quorate.server.replication.snapshot.StagedCheckpoint;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.StateFlusher;
@@ -30,14 +30,14 @@ final class GroupStorage {
   /** The source of snapshots for members that need entries that have been purged from the log. */
   final CheckpointServer.Origin checkpoints;
 
-  private final GroupCore core;
-  private final MinMatchIndex minMatchIndex;
-  private final LocalLog log;
+  private final GroupCoreComponents core;
+  private final MinMatchIndexTracker minMatchIndex;
+  private final RaftLogDiskUsage log;
 
-  GroupStorage(GroupCore core, SearchIndexes indexes) {
+  GroupStorage(GroupCoreComponents core, SearchIndexes indexes) {
     this.core = core;
     this.minMatchIndex =
-        new MinMatchIndex(
+        new MinMatchIndexTracker(
             core.replicator,
             core.replicator.log()::commonMatchIndex,
             core.peerConnections,
@@ -48,11 +48,12 @@ final class GroupStorage {
             core.config.raft().logRetentionTime(),
             core.config.raft().logSegmentSize());
     this.log =
-        new LocalLog(
+        new RaftLogDiskUsage(
             core.directory.log(),
             () -> core.isDiskFull() ? retention.forFullDisk() : retention,
             minMatchIndex::index);
-    SnapshotSource snapshots = new SnapshotSource(core.state, indexes, core.witness);
+    LocalCheckpointProvider snapshots =
+        new LocalCheckpointProvider(core.state, indexes, core.witness);
     this.checkpoints =
         new CheckpointServer.Origin(
             snapshots.factory(Engine::checkpoint),
@@ -115,12 +116,12 @@ final class GroupStorage {
     if (copied < core.replicator.log().startIndex() - 1) {
       CheckpointInstaller.delete(fetched);
       throw new IOException(
-          "the log entries that follow the downloaded snapshot were purged because of heavy writes during the resync;"
-              + " retry when the write load is lower");
+          "the log entries that follow the downloaded snapshot were purged because of heavy writes"
+              + " during the resync; retry when the write load is lower");
     }
     core.recovery.markUnusable(
         "the replacement of this node's data has not finished. "
-            + DivisionSupervisor.RESYNC_ADVICE);
+            + RaftMemberSupervisor.RESYNC_ADVICE);
   }
 
   private void addStatus(NodeStatus.Builder status) {

@@ -6,8 +6,8 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
-import io.quorate.server.raft.UnreachablePrimaryError;
-import io.quorate.server.raft.ratis.DivisionSupervisor;
+import io.quorate.server.raft.UnreachablePrimaryAdvice;
+import io.quorate.server.raft.ratis.RaftMemberSupervisor;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.storage.state.LocalState;
@@ -23,7 +23,7 @@ final class MemberHealth {
 
   private final RatisGroup replicator;
   private final LocalState state;
-  private final DivisionSupervisor supervisor;
+  private final RaftMemberSupervisor supervisor;
   private final ReadService reader;
   private final ClusterApi cluster;
 
@@ -33,7 +33,7 @@ final class MemberHealth {
    */
   private volatile long lastContactNanos;
 
-  MemberHealth(GroupCore core, ReadService reader, ClusterApi cluster) {
+  MemberHealth(GroupCoreComponents core, ReadService reader, ClusterApi cluster) {
     this.replicator = core.replicator;
     this.state = core.state;
     this.supervisor = core.supervisor;
@@ -106,7 +106,7 @@ final class MemberHealth {
   }
 
   private String advice() {
-    return UnreachablePrimaryError.advice(replicator).map(advice -> "; " + advice).orElse("");
+    return UnreachablePrimaryAdvice.advice(replicator).map(advice -> "; " + advice).orElse("");
   }
 
   /**

@@ -2,15 +2,15 @@ package io.quorate.server.node.group;
 
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.cluster.NodeProfile;
-import io.quorate.server.cluster.bootstrap.HelloService;
+import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.raft.ratis.RatisHost;
+import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.transport.peer.GrpcHelloClient;
-import io.quorate.server.transport.rpc.GroupChannels;
+import io.quorate.server.transport.rpc.GroupScopedChannels;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -33,10 +33,10 @@ public record NodeContext(
     NodeProfile profile,
     DataDirectory directory,
     DiskSpaceMonitor disk,
-    RatisHost ratis,
-    GroupChannels members,
+    RaftServerHost ratis,
+    GroupScopedChannels members,
     GrpcHelloClient helloClient,
-    HelloService hello,
+    DiscoveryService hello,
     TransferConfig transfer,
     RollbackStore rollbacks,
     LongSupplier checkpointBytesSent,

@@ -19,12 +19,12 @@ import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
 final class ReplicationMonitor {
   final ReplicaStatusPublisher replicas;
 
-  private final GroupCore core;
+  private final GroupCoreComponents core;
   private final ConsistencyChecker consistencyChecker;
   private final ReplicaLagMonitor lagMonitor;
   private final ProgressReporter progress;
 
-  ReplicationMonitor(GroupCore core, ConsistencyChecker consistencyChecker) {
+  ReplicationMonitor(GroupCoreComponents core, ConsistencyChecker consistencyChecker) {
     this.core = core;
     this.consistencyChecker = consistencyChecker;
     ReplicaClassifier classifier = ReplicaClassifier.of(core.config.replication());

@@ -8,21 +8,21 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
-import io.quorate.server.raft.UnreachablePrimaryError;
+import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.primary.InSyncSetManager;
 import io.quorate.server.request.read.CursorLimits;
-import io.quorate.server.request.read.ReadIndex;
+import io.quorate.server.request.read.LeaderReadIndex;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.WitnessReadRejector;
-import io.quorate.server.request.write.WriteConcerns;
+import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteForwarder;
 import io.quorate.server.request.write.WriteRejection;
 import io.quorate.server.request.write.WriteReplies;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
 import io.quorate.server.storage.index.SearchIndexes;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.store.CorruptStateException;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -36,10 +36,10 @@ final class RequestPipeline {
   final SearchIndexes indexes;
   final ReadService reader;
 
-  private final GroupCore core;
+  private final GroupCoreComponents core;
   private final WriteService writes;
 
-  RequestPipeline(GroupCore core) {
+  RequestPipeline(GroupCoreComponents core) {
     this.core = core;
     this.diskFullPolicy = new DiskFullPolicy(core.replicator, core.node.disk()::space);
     core.resources.add(
@@ -48,11 +48,12 @@ final class RequestPipeline {
             core.versions::usable,
             core.proposer,
             core.state,
-            Futures.VIRTUAL_THREADS));
+            AsyncCalls.VIRTUAL_THREADS));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
-    ReadIndex readIndex = core.resources.add(new ReadIndex(core.replicator, core.peerConnections));
+    LeaderReadIndex readIndex =
+        core.resources.add(new LeaderReadIndex(core.replicator, core.peerConnections));
     core.replicator.aroundTransfer(readIndex.lease()::suspend, readIndex.lease()::resume);
     this.indexes =
         core.resources.add(
@@ -70,7 +71,7 @@ final class RequestPipeline {
                 new CursorLimits(
                     core.config.reads().maxCursors(), core.config.reads().cursorTimeout()),
                 onCorruption,
-                Futures.VIRTUAL_THREADS));
+                AsyncCalls.VIRTUAL_THREADS));
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
@@ -97,7 +98,7 @@ final class RequestPipeline {
     return new WriteService(
         replicator,
         core.proposer,
-        new WriteConcerns(
+        new WriteConcernWaiter(
             replicator,
             core.tracker,
             core.memberCache::isIntendedVoter,
@@ -106,7 +107,7 @@ final class RequestPipeline {
             replicator,
             core.peerConnections,
             leaderChanges,
-            () -> UnreachablePrimaryError.check(replicator, core.peerConnections::isBroken)),
+            () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken)),
         new WriteValidator(core.config.limits().valueBytes()),
         new WriteReplies(replicator.groupId(), core.node.profile().name()),
         core.versions::negotiated,
@@ -128,9 +129,9 @@ final class RequestPipeline {
   }
 
   /**
-   * Returns why the leader rejects writes, or empty if it accepts them. In sync mode with
-   * automatic failover, a shortage of replicas is not reported here, because the leader itself is
-   * healthy and needs no recovery.
+   * Returns why the leader rejects writes, or empty if it accepts them. In sync mode with automatic
+   * failover, a shortage of replicas is not reported here, because the leader itself is healthy and
+   * needs no recovery.
    */
   Optional<WriteRejection> leaderWriteRejection() {
     return rejection(core.replicator.commitPolicy().primaryBlockedReason());

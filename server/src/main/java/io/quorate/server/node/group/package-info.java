@@ -7,8 +7,8 @@
  * ones and registers its own metrics, status fields and peer handlers.
  *
  * <ol>
- *   <li>{@code GroupCore}: the local state, Raft, the peer connections and the proposer
- *   <li>{@code GroupLeadership}: leadership transfers and their announcements
+ *   <li>{@code GroupCoreComponents}: the local state, Raft, the peer connections and the proposer
+ *   <li>{@code LeaderStepDownHandler}: leadership transfers and their announcements
  *   <li>{@code ConsistencyChecks}: digest comparisons and scrubs
  *   <li>{@code ReplicationMonitor}: progress reports and replica lag
  *   <li>{@code RequestPipeline}: client reads and writes

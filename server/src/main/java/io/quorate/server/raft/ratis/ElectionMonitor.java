@@ -2,7 +2,7 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.ratis.workaround.ElectionTimeouts;
+import io.quorate.server.raft.ratis.workaround.AdjustableElectionTimeouts;
 import java.util.Optional;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +72,7 @@ public final class ElectionMonitor {
   }
 
   private void scaleTimeouts(RaftServer.Division current, int multiplier) {
-    ElectionTimeouts.setMultiplier(current, multiplier);
+    AdjustableElectionTimeouts.setMultiplier(current, multiplier);
     // Until a leader is known, Ratis uses a separate pair of election timeouts. A restart of the
     // local Raft member resets them, so the backoff multiplier must be applied again after each
     // restart.

@@ -28,9 +28,8 @@ public final class EpochLogMigration {
   private EpochLogMigration() {}
 
   /**
-   * Rewrites Ratis' two metadata files for a promotion. The new primary becomes the only voter,
-   * and the stored term is raised above all terms that earlier primaries used. The log must be
-   * closed.
+   * Rewrites Ratis' two metadata files for a promotion. The new primary becomes the only voter, and
+   * the stored term is raised above all terms that earlier primaries used. The log must be closed.
    *
    * @param logDirectory the log directory; its entries are not modified
    * @param end the last position of the log or of the state machine
@@ -83,10 +82,10 @@ public final class EpochLogMigration {
 
   private static LogEntryProto configuration(GroupSpec next, TermIndex position) {
     RaftConfigurationProto.Builder members = RaftConfigurationProto.newBuilder();
-    RaftPeers.of(next.voters(), List.of()).stream()
+    RaftPeerConverter.of(next.voters(), List.of()).stream()
         .map(RaftPeer::getRaftPeerProto)
         .forEach(members::addPeers);
-    RaftPeers.of(List.of(), next.learners()).stream()
+    RaftPeerConverter.of(List.of(), next.learners()).stream()
         .map(RaftPeer::getRaftPeerProto)
         .forEach(members::addListeners);
     return LogEntryProto.newBuilder()

@@ -10,7 +10,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.workaround.PendingCheckpoint;
+import io.quorate.server.raft.ratis.workaround.StalledSnapshotInstallFix;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,24 +27,24 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Switches a running Raft group to a new epoch (the tenure of a primary) during a promotion. This
- * node first stops accepting entries from the old primary, which is called sealing, and then
- * enters the new epoch. On the new primary, this class also appends the epoch's first entry. The
- * public methods run on the thread that handles the promotion request.
+ * node first stops accepting entries from the old primary, which is called sealing, and then enters
+ * the new epoch. On the new primary, this class also appends the epoch's first entry. The public
+ * methods run on the thread that handles the promotion request.
  */
 public final class EpochTransition {
   private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
   private final RatisGroup group;
-  private final RaftDivision division;
+  private final LocalRaftMember division;
   private final LocalState state;
-  private final PendingCheckpoint checkpoint;
-  private final EpochGate epochGate;
+  private final StalledSnapshotInstallFix checkpoint;
+  private final EpochFencingInterceptor epochGate;
   private final HighWatermarkGate watermarkGate;
-  private final VoteGuard voteGuard;
+  private final DamagedLogVoteGuard voteGuard;
   private final LeaderReadiness readiness;
   private final PendingEntries pending;
-  private final RaftEvents events;
+  private final RaftEventExecutor events;
 
   /**
    * The Raft term in which this node, after its promotion to primary, appended the entry that
@@ -54,15 +54,15 @@ public final class EpochTransition {
 
   EpochTransition(
       RatisGroup group,
-      RaftDivision division,
+      LocalRaftMember division,
       LocalState state,
-      PendingCheckpoint checkpoint,
-      EpochGate epochGate,
+      StalledSnapshotInstallFix checkpoint,
+      EpochFencingInterceptor epochGate,
       HighWatermarkGate watermarkGate,
-      VoteGuard voteGuard,
+      DamagedLogVoteGuard voteGuard,
       LeaderReadiness readiness,
       PendingEntries pending,
-      RaftEvents events) {
+      RaftEventExecutor events) {
     this.group = group;
     this.division = division;
     this.state = state;
@@ -100,8 +100,8 @@ public final class EpochTransition {
 
   /**
    * Makes this node give up its Raft role if it is a voter, and returns whether that succeeded. A
-   * leader takes a while to step down, so this method is called early in a promotion, while the
-   * new primary is still preparing.
+   * leader takes a while to step down, so this method is called early in a promotion, while the new
+   * primary is still preparing.
    */
   private boolean tryResign() {
     try {
@@ -172,13 +172,13 @@ public final class EpochTransition {
    * #canContinueIn} must have returned true for that epoch. Blocks briefly.
    *
    * @throws IOException if the switch failed, in which case the Raft group must be closed to enter
-   * the epoch
+   *     the epoch
    */
   public void continueIn(GroupSpec next) throws IOException {
     RaftServer.Division current = Objects.requireNonNull(division.current());
     boolean isFirstPrimary =
         next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
-    List<RaftPeer> members = RaftPeers.of(next.voters(), next.learners());
+    List<RaftPeer> members = RaftPeerConverter.of(next.voters(), next.learners());
     TermIndex end = group.log().end();
     if (isFirstPrimary || !isLearner()) {
       // Persist the new configuration, so that the local Raft member keeps its new role even if it
@@ -216,7 +216,7 @@ public final class EpochTransition {
   /**
    * Appends the entry with which a newly promoted primary starts its epoch, unless the log already
    * has that entry. Called repeatedly, because an attempt can fail while the local Raft member is
-   * starting or {@link EpochGate} still blocks appends.
+   * starting or {@link EpochFencingInterceptor} still blocks appends.
    */
   void appendEpochStartEntry() {
     if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {

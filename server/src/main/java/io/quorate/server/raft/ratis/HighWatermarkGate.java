@@ -5,7 +5,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.EpochHistory;
-import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.raft.SyncQuorum;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -49,7 +49,7 @@ final class HighWatermarkGate implements AutoCloseable {
    * A log entry that is waiting to be applied.
    *
    * @param syncTerm the leader term during which the entry must wait for the additional replicas
-   * that sync mode requires, or {@link #NO_TERM} if it need not wait for them
+   *     that sync mode requires, or {@link #NO_TERM} if it need not wait for them
    */
   private record QueuedEntry(
       long index, long syncTerm, @Nullable ReplicaSet replicas, Runnable apply) {}
@@ -59,10 +59,10 @@ final class HighWatermarkGate implements AutoCloseable {
   private volatile boolean firstPrimary;
 
   /**
-   * Whether this node can apply committed entries without checking the write quorum itself. This
-   * is true after a promotion if another member is the primary or the leader is elected. In those
-   * cases, a commit index that this node receives covers only entries that have already reached
-   * the quorum.
+   * Whether this node can apply committed entries without checking the write quorum itself. This is
+   * true after a promotion if another member is the primary or the leader is elected. In those
+   * cases, a commit index that this node receives covers only entries that have already reached the
+   * quorum.
    */
   private volatile boolean follower;
 
@@ -177,8 +177,8 @@ final class HighWatermarkGate implements AutoCloseable {
   }
 
   /**
-   * Returns whether this node has been promoted to primary, but its first log entry has not
-   * reached enough members to take effect yet.
+   * Returns whether this node has been promoted to primary, but its first log entry has not reached
+   * enough members to take effect yet.
    */
   boolean isStartingEpoch() {
     ReplicaSet current = replicas;
@@ -328,7 +328,7 @@ final class HighWatermarkGate implements AutoCloseable {
         || current == null
         || !current.primary().equals(self) // replicas learn of commits only after quorum
         || current.rule() == 1
-        || Quorums.meetsWriteQuorum(current, storedOn(first.index));
+        || QuorumCalculator.meetsWriteQuorum(current, storedOn(first.index));
   }
 
   /**
@@ -370,7 +370,8 @@ final class HighWatermarkGate implements AutoCloseable {
         || earlier.stream()
             .map(previous -> Objects.requireNonNull(previous.replicas))
             .filter(previous -> previous.epoch() == next.epoch())
-            .allMatch(previous -> Quorums.isInEffect(next, previous, storedOn(change.index)));
+            .allMatch(
+                previous -> QuorumCalculator.isInEffect(next, previous, storedOn(change.index)));
   }
 
   @GuardedBy("this")
@@ -381,15 +382,15 @@ final class HighWatermarkGate implements AutoCloseable {
     }
     return follower
         || !next.primary().equals(self)
-        || Quorums.isInEffect(next, replicas, storedOn(change.index));
+        || QuorumCalculator.isInEffect(next, replicas, storedOn(change.index));
   }
 
   @GuardedBy("this")
   private boolean isEpochEstablished(ReplicaSet initialSet, Set<String> storedOn) {
-    return Quorums.meetsWriteQuorum(initialSet, storedOn)
+    return QuorumCalculator.meetsWriteQuorum(initialSet, storedOn)
         && (initialSet.forced()
             || previousInSyncSets.stream()
-                .allMatch(previous -> Quorums.isInEffect(initialSet, previous, storedOn)));
+                .allMatch(previous -> QuorumCalculator.isInEffect(initialSet, previous, storedOn)));
   }
 
   private Set<String> storedOn(long index) {

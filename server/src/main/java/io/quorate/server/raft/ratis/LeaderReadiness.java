@@ -27,8 +27,8 @@ final class LeaderReadiness {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
 
   private final RatisGroup group;
-  private final RaftDivision division;
-  private final EpochGate epochGate;
+  private final LocalRaftMember division;
+  private final EpochFencingInterceptor epochGate;
   private final HighWatermarkGate watermarkGate;
   private final DiskFence fence;
 
@@ -45,8 +45,8 @@ final class LeaderReadiness {
 
   LeaderReadiness(
       RatisGroup group,
-      RaftDivision division,
-      EpochGate epochGate,
+      LocalRaftMember division,
+      EpochFencingInterceptor epochGate,
       HighWatermarkGate watermarkGate,
       DiskFence fence) {
     this.group = group;
@@ -68,7 +68,7 @@ final class LeaderReadiness {
         || !group.origin().hasTerm(term)) { // no contact with this epoch's leader yet
       return new Leadership(Role.NONE, term, "", false);
     }
-    Role role = RaftPeers.role(info.getCurrentRole());
+    Role role = RaftPeerConverter.role(info.getCurrentRole());
     RaftPeerId leader = info.getLeaderId();
     boolean ready =
         role == Role.LEADER
@@ -181,8 +181,9 @@ final class LeaderReadiness {
   /**
    * Returns whether enough replicas have confirmed that this node is still the primary. Any reply
    * to an append counts as a confirmation, because a replica that has taken part in another node's
-   * promotion rejects the call instead (see {@link EpochGate}). Call this method only after Ratis
-   * has reported this leader ready, so that all in-sync set changes in the log are known.
+   * promotion rejects the call instead (see {@link EpochFencingInterceptor}). Call this method only
+   * after Ratis has reported this leader ready, so that all in-sync set changes in the log are
+   * known.
    */
   private boolean checkConfirmation() {
     Set<String> replied =

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 
 /**
  * Maps peer IDs to node names and addresses. There are three sources, in order of precedence: an
- * address that a peer has announced directly, the node registry that is replicated through the
- * log, and the initial member list. Direct announcements are needed when a node's address changes,
+ * address that a peer has announced directly, the node registry that is replicated through the log,
+ * and the initial member list. Direct announcements are needed when a node's address changes,
  * because the replicated registry cannot be updated without a leader. Thread-safe.
  */
 public final class PeerAddressRegistry {

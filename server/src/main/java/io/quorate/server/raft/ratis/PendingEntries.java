@@ -25,12 +25,12 @@ final class PendingEntries {
   // The client ID is new on every start. With a reused ID, requests would hit Ratis' retry cache
   // and be acknowledged without being appended.
   private final ClientId client = ClientId.randomId();
-  private final RaftFailures failures;
+  private final RaftExceptionTranslator failures;
   private final Map<Long, CompletableFuture<CommittedEntry>> inFlight = new ConcurrentHashMap<>();
   private final AtomicLong nextId = new AtomicLong();
   private final AtomicLong unknownCount = new AtomicLong();
 
-  PendingEntries(RaftFailures failures) {
+  PendingEntries(RaftExceptionTranslator failures) {
     this.failures = failures;
   }
 

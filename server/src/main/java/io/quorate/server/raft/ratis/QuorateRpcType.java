@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Ratis' gRPC transport with custom log appenders. The appenders report each follower's progress to
  * the {@link ReplicationTracker}, send heartbeats at the configured interval, and send nothing
  * while the {@link DiskFence} is raised. Ratis instantiates this class by name, so the {@link
- * RatisHost} is passed in the {@link Parameters}.
+ * RaftServerHost} is passed in the {@link Parameters}.
  */
 public final class QuorateRpcType implements RpcType {
   static final String HOST = "quorate.host";
@@ -38,11 +38,11 @@ public final class QuorateRpcType implements RpcType {
   }
 
   private static final class Factory extends GrpcFactory {
-    private final RatisHost host;
+    private final RaftServerHost host;
 
     Factory(Parameters parameters) {
       super(parameters);
-      this.host = parameters.getNonNull(HOST, RatisHost.class);
+      this.host = parameters.getNonNull(HOST, RaftServerHost.class);
     }
 
     /**
@@ -52,7 +52,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
-      RatisHost.HostedGroup group = host.hosted(division.getMemberId().getGroupId());
+      RaftServerHost.HostedGroup group = host.hosted(division.getMemberId().getGroupId());
       ReplicationTracker tracker = group.tracker();
       var member =
           tracker.onFollowerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
@@ -80,7 +80,7 @@ public final class QuorateRpcType implements RpcType {
     private final long intervalMs;
     private final DiskFence fence;
     private final LongUnaryOperator highWatermark;
-    private final CommitNotifier commitNotifier = new CommitNotifier();
+    private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
 
     /** The term in which this node was elected leader. */
     private final long term;
@@ -193,14 +193,14 @@ public final class QuorateRpcType implements RpcType {
           canSendCommitIndex()
               ? commitNotifier.waitMs(highWatermarkIndex(), System.nanoTime(), maxMs)
               : maxMs;
-      inLongSleep = waitMs > CommitNotifier.MAX_DELAY_MS;
+      inLongSleep = waitMs > CommitNotificationTimer.MAX_DELAY_MS;
       return waitMs;
     }
 
     /**
      * Wakes the thread that replicates to this follower, but only if there is something to send.
-     * Ratis calls this method whenever an entry is appended, acknowledged or committed, and most
-     * of those calls need no action. Thread-safe.
+     * Ratis calls this method whenever an entry is appended, acknowledged or committed, and most of
+     * those calls need no action. Thread-safe.
      */
     @Override
     public void notifyLogAppender() {

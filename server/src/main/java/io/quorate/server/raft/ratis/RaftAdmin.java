@@ -12,13 +12,13 @@ import org.apache.ratis.server.RaftServer;
 /** Submits membership changes and leadership transfers to the local {@code RaftServer}. */
 final class RaftAdmin {
   private final RaftServer server;
-  private final RaftRequests requests;
-  private final RaftFailures failures;
+  private final RaftAdminRequestFactory requests;
+  private final RaftExceptionTranslator failures;
 
   private volatile Runnable beforeTransfer = () -> {};
   private volatile Runnable afterTransfer = () -> {};
 
-  RaftAdmin(RaftServer server, RaftRequests requests, RaftFailures failures) {
+  RaftAdmin(RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
     this.server = server;
     this.requests = requests;
     this.failures = failures;

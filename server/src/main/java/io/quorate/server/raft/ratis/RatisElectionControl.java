@@ -3,7 +3,7 @@ package io.quorate.server.raft.ratis;
 import io.quorate.command.TermIndex;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.ElectionControl;
-import io.quorate.server.raft.ratis.workaround.DurableAppends;
+import io.quorate.server.raft.ratis.workaround.DurableAppendInterceptor;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,7 +35,7 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
   private final RaftServer server;
   private final RaftGroupId group;
   private final Supplier<RaftServer.@Nullable Division> division;
-  private final DurableAppends appends;
+  private final DurableAppendInterceptor appends;
   private final Consumer<String> resetChannel;
   private final BooleanSupplier eligible;
   private final Logger log;
@@ -47,7 +47,7 @@ final class RatisElectionControl implements ElectionControl, AutoCloseable {
       RaftServer server,
       RaftGroupId group,
       Supplier<RaftServer.@Nullable Division> division,
-      DurableAppends appends,
+      DurableAppendInterceptor appends,
       Consumer<String> resetChannel,
       BooleanSupplier eligible,
       Logger log) {

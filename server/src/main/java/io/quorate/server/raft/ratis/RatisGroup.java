@@ -9,17 +9,17 @@ import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.MajorityCommit;
+import io.quorate.server.raft.MajorityCommitPolicy;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Replicator;
-import io.quorate.server.raft.ratis.workaround.DurableAppends;
+import io.quorate.server.raft.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.raft.ratis.workaround.FollowerLog;
 import io.quorate.server.raft.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.raft.ratis.workaround.PeerChannels;
-import io.quorate.server.raft.ratis.workaround.PendingCheckpoint;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.raft.ratis.workaround.StalledSnapshotInstallFix;
+import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements consensus for one Raft group with Apache Ratis. The group runs in this node's {@link
- * RatisHost}.
+ * RaftServerHost}.
  *
  * <p>This class wires the parts of the group and reports its status. {@link LeaderReadiness}
- * decides whether the leader may accept writes, {@link EntrySubmitter} appends them, {@link
+ * decides whether the leader may accept writes, {@link RaftEntrySubmitter} appends them, {@link
  * StateMachineCallbacks} handles the callbacks from Ratis, and {@link EpochTransition} performs
  * this node's steps in a promotion. Thread-safe.
  */
@@ -49,33 +49,33 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final RaftSettings settings;
   private final String self;
   private final RaftGroupId group;
-  private final LocalStateHost local;
+  private final StateMachineResources local;
   private final ReplicationTracker tracker;
-  private final DurableAppends appends;
-  private final PendingCheckpoint checkpoint;
+  private final DurableAppendInterceptor appends;
+  private final StalledSnapshotInstallFix checkpoint;
   private final DiskFence fence = new DiskFence();
-  private final EpochGate epochGate;
-  private final VoteGuard voteGuard;
-  private final AppendMonitor appendMonitor = new AppendMonitor(System::nanoTime);
+  private final EpochFencingInterceptor epochGate;
+  private final DamagedLogVoteGuard voteGuard;
+  private final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
   private final RaftServer server;
-  private final RaftRequests requests;
-  private final RaftEvents events = new RaftEvents();
+  private final RaftAdminRequestFactory requests;
+  private final RaftEventExecutor events = new RaftEventExecutor();
   private final PendingEntries pending;
-  private final RaftDivision division;
+  private final LocalRaftMember division;
   private final RaftAdmin admin;
-  private final LogProgress log;
+  private final RaftLogProgress log;
   private final ElectionMonitor elections;
   private final PeerChannels channels;
   private final RatisElectionControl electionControl;
   private final HighWatermarkGate watermarkGate;
   private final HighWatermark highWatermark;
   private final LeaderReadiness readiness;
-  private final EntrySubmitter submitter;
+  private final RaftEntrySubmitter submitter;
   private final EpochTransition epochs;
   private final StateMachineCallbacks callbacks;
   private final Ticker.Registration pollTask;
   private volatile GroupSpec spec;
-  private volatile Supplier<CommitPolicy> policy = () -> MajorityCommit.INSTANCE;
+  private volatile Supplier<CommitPolicy> policy = () -> MajorityCommitPolicy.INSTANCE;
 
   /**
    * The Raft membership seen at the previous poll, which is kept to detect changes. Accessed only
@@ -91,30 +91,31 @@ public final class RatisGroup implements Replicator, AutoCloseable {
    * @param ticker the ticker that polls for changes for which Ratis has no callback
    */
   public RatisGroup(
-      RatisHost host,
+      RaftServerHost host,
       RaftSettings settings,
       GroupSpec spec,
-      LocalStateHost local,
+      StateMachineResources local,
       ReplicationTracker tracker,
       Supplier<Map<String, PeerAddress>> registry,
       Ticker ticker) {
     this.settings = settings;
     this.spec = spec;
     this.self = host.self();
-    this.group = RatisHost.id(spec);
-    this.epochGate = new EpochGate(spec);
+    this.group = RaftServerHost.id(spec);
+    this.epochGate = new EpochFencingInterceptor(spec);
     this.local = local;
     this.tracker = tracker;
     this.server = host.server();
     this.appends =
-        new DurableAppends(
-            FollowerLog.of(this::ratisDivision), LoggerFactory.getLogger(DurableAppends.class));
+        new DurableAppendInterceptor(
+            FollowerLog.of(this::ratisDivision),
+            LoggerFactory.getLogger(DurableAppendInterceptor.class));
     this.checkpoint =
-        new PendingCheckpoint(this::ratisDivision, local.checkpoints()::discardStaged);
-    this.requests = new RaftRequests(self, group);
-    RaftFailures failures = new RaftFailures(this::leaderAddress);
+        new StalledSnapshotInstallFix(this::ratisDivision, local.checkpoints()::discardStaged);
+    this.requests = new RaftAdminRequestFactory(self, group);
+    RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
     this.pending = new PendingEntries(failures);
-    this.division = new RaftDivision(host, spec, requests, pending, events, registry);
+    this.division = new LocalRaftMember(host, spec, requests, pending, events, registry);
     this.admin = new RaftAdmin(server, requests, failures);
     this.watermarkGate =
         new HighWatermarkGate(
@@ -125,9 +126,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             events::leadershipChanged);
     this.highWatermark = new HighWatermark(this, watermarkGate);
     this.readiness = new LeaderReadiness(this, division, epochGate, watermarkGate, fence);
-    this.submitter = new EntrySubmitter(this, division, readiness, epochGate, fence, pending);
-    this.log = new LogProgress(division, appends, local.state(), highWatermark::cappedCommitIndex);
-    this.voteGuard = new VoteGuard(this::origin, log::end);
+    this.submitter = new RaftEntrySubmitter(this, division, readiness, epochGate, fence, pending);
+    this.log =
+        new RaftLogProgress(division, appends, local.state(), highWatermark::cappedCommitIndex);
+    this.voteGuard = new DamagedLogVoteGuard(this::origin, log::end);
     this.elections = new ElectionMonitor(this, server, settings, events::leadershipChanged);
     this.channels = new PeerChannels(this, host.connections());
     this.electionControl =
@@ -166,7 +168,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     tracker.onAdvance(watermarkGate::onReplicationProgress);
     host.register(
         group,
-        new RatisHost.HostedGroup(
+        new RaftServerHost.HostedGroup(
             settings,
             callbacks,
             tracker,
@@ -207,8 +209,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns whether the state machine is waiting for an entry that Ratis has committed to reach
-   * the write quorum. No later entry can be applied until then.
+   * Returns whether the state machine is waiting for an entry that Ratis has committed to reach the
+   * write quorum. No later entry can be applied until then.
    */
   public boolean isBlocked() {
     return watermarkGate.isBlocked();
@@ -226,7 +228,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return elections;
   }
 
-  public LogProgress log() {
+  public RaftLogProgress log() {
     return log;
   }
 
@@ -324,8 +326,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns a description of the corruption if this node's log was damaged and may still be
-   * missing entries that the node had acknowledged. Returns empty otherwise.
+   * Returns a description of the corruption if this node's log was damaged and may still be missing
+   * entries that the node had acknowledged. Returns empty otherwise.
    */
   public Optional<String> logDamage() {
     return voteGuard.damage();
@@ -355,8 +357,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         : appendMonitor.blockedReason();
   }
 
-  /** Returns the lifecycle operations that {@link DivisionSupervisor} uses. */
-  DivisionLifecycle division() {
+  /** Returns the lifecycle operations that {@link RaftMemberSupervisor} uses. */
+  RaftMemberLifecycle division() {
     return division;
   }
 

@@ -43,7 +43,7 @@ final class RatisProperties {
    *
    * @param isNew whether Ratis may create the group's directory
    * @param soleVoter whether this node is the only voter, in which case there is no leader to wait
-   * for
+   *     for
    */
   static void setGroup(
       RaftProperties properties, RaftSettings settings, boolean isNew, boolean soleVoter) {
@@ -139,7 +139,7 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(settings.appenderBytes() + 1024));
     // Disable Ratis' merging of concurrent appends, which can acknowledge entries that were never
-    // appended. See DurableAppends.
+    // appended. See DurableAppendInterceptor.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
     // By default, the leader waits 5 s before it retries a failed append. That delays a follower
@@ -153,7 +153,8 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
     // Do not let Ratis log a metadata entry for every commit. Under light load, that would double
-    // the number of entries, appends and fsyncs per write. CommitNotifier notifies followers of
+    // the number of entries, appends and fsyncs per write. CommitNotificationTimer notifies
+    // followers of
     // commits instead.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(

@@ -6,9 +6,9 @@ import io.quorate.engine.Engine;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.workaround.ElectionTimeouts;
+import io.quorate.server.raft.ratis.workaround.AdjustableElectionTimeouts;
 import io.quorate.server.storage.state.ApplyScheduler;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,35 +21,35 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the callbacks of a group's state machine. Ratis invokes them on its own threads while
  * holding its locks, so notifications only set fields, complete futures or hand work to the {@link
- * RaftEvents} thread.
+ * RaftEventExecutor} thread.
  */
 final class StateMachineCallbacks implements StateMachineHost {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
 
   private final RatisGroup group;
-  private final RaftDivision division;
-  private final LocalStateHost local;
+  private final LocalRaftMember division;
+  private final StateMachineResources local;
   private final HighWatermarkGate watermarkGate;
   private final HighWatermark highWatermark;
   private final LeaderReadiness readiness;
-  private final VoteGuard voteGuard;
-  private final AppendMonitor appendMonitor;
+  private final DamagedLogVoteGuard voteGuard;
+  private final FollowerAppendMonitor appendMonitor;
   private final PendingEntries pending;
-  private final RaftEvents events;
+  private final RaftEventExecutor events;
   private final ApplyScheduler applyScheduler;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
 
   StateMachineCallbacks(
       RatisGroup group,
-      RaftDivision division,
-      LocalStateHost local,
+      LocalRaftMember division,
+      StateMachineResources local,
       HighWatermarkGate watermarkGate,
       HighWatermark highWatermark,
       LeaderReadiness readiness,
-      VoteGuard voteGuard,
-      AppendMonitor appendMonitor,
+      DamagedLogVoteGuard voteGuard,
+      FollowerAppendMonitor appendMonitor,
       PendingEntries pending,
-      RaftEvents events) {
+      RaftEventExecutor events) {
     this.group = group;
     this.division = division;
     this.local = local;
@@ -70,7 +70,7 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void starting(RaftServer.Division started) throws IOException {
-    ElectionTimeouts.install(started);
+    AdjustableElectionTimeouts.install(started);
     division.onStarting(started);
     DurableStorage.install(started);
     voteGuard.starting(started);
@@ -142,7 +142,7 @@ final class StateMachineCallbacks implements StateMachineHost {
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
     division.applyFailed(cause);
-    String reason = RaftFailures.firstLine(cause);
+    String reason = RaftExceptionTranslator.firstLine(cause);
     LOG.error("entry {} could not be applied: {}", position, reason);
     events.run(() -> pending.failAll("this node failed to apply a log entry: " + reason));
     events.leadershipChanged();
@@ -208,7 +208,7 @@ final class StateMachineCallbacks implements StateMachineHost {
   @Override
   public void logFailed(Throwable cause) {
     if (division.logFailed(cause)) {
-      String reason = RaftFailures.firstLine(cause);
+      String reason = RaftExceptionTranslator.firstLine(cause);
       LOG.error("the log cannot be written: {}", reason);
       events.run(() -> pending.failAll("this node's log failed: " + reason));
       events.leadershipChanged();

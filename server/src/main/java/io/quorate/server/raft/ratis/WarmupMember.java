@@ -11,7 +11,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.raft.ratis.workaround.DurableAppends;
+import io.quorate.server.raft.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.raft.ratis.workaround.FollowerLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,19 +33,19 @@ import org.slf4j.helpers.NOPLogger;
  * never changes. Thread-safe.
  */
 public final class WarmupMember implements Consensus, ElectionControl {
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RaftServer server;
   private final GroupSpec spec;
-  private final RaftRequests requests;
+  private final RaftAdminRequestFactory requests;
   private final ElectionControl electionControl;
-  private final PendingEntries entries = new PendingEntries(new RaftFailures(() -> ""));
+  private final PendingEntries entries = new PendingEntries(new RaftExceptionTranslator(() -> ""));
 
-  private WarmupMember(RatisHost host, GroupSpec spec, DurableAppends appends) {
-    RaftGroupId group = RatisHost.id(spec);
+  private WarmupMember(RaftServerHost host, GroupSpec spec, DurableAppendInterceptor appends) {
+    RaftGroupId group = RaftServerHost.id(spec);
     this.host = host;
     this.server = host.server();
     this.spec = spec;
-    this.requests = new RaftRequests(host.self(), group);
+    this.requests = new RaftAdminRequestFactory(host.self(), group);
     this.electionControl =
         new RatisElectionControl(
             server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
@@ -54,22 +54,22 @@ public final class WarmupMember implements Consensus, ElectionControl {
   static WarmupMember start(String id, GroupSpec spec, RaftSettings settings, StateMachineHost host)
       throws IOException {
     var self = new WarmupMember[1];
-    DurableAppends appends =
-        new DurableAppends(FollowerLog.of(() -> division(self[0])), NOPLogger.NOP_LOGGER);
-    RatisHost ratis = new RatisHost(id, settings);
+    DurableAppendInterceptor appends =
+        new DurableAppendInterceptor(FollowerLog.of(() -> division(self[0])), NOPLogger.NOP_LOGGER);
+    RaftServerHost ratis = new RaftServerHost(id, settings);
     self[0] = new WarmupMember(ratis, spec, appends);
     try {
       ratis.start();
       ratis.register(
-          RatisHost.id(spec),
-          new RatisHost.HostedGroup(
+          RaftServerHost.id(spec),
+          new RaftServerHost.HostedGroup(
               settings,
               host,
               new ReplicationTracker(Runnable::run),
               new DiskFence(),
               () -> false,
               List.of(appends)));
-      RaftDivision.join(
+      LocalRaftMember.join(
           ratis.open(self[0].requests.addGroup(spec.voters(), spec.learners()), true));
     } catch (IOException | RuntimeException e) {
       ratis.close();
@@ -84,7 +84,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
 
   private RaftServer.Division division() {
     try {
-      return server.getDivision(RatisHost.id(spec));
+      return server.getDivision(RaftServerHost.id(spec));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -105,7 +105,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
     DivisionInfo info = division().getInfo();
     RaftPeerId leader = info.getLeaderId();
     return new Leadership(
-        RaftPeers.role(info.getCurrentRole()),
+        RaftPeerConverter.role(info.getCurrentRole()),
         info.getCurrentTerm(),
         leader == null ? "" : leader.toString(),
         info.isLeaderReady());

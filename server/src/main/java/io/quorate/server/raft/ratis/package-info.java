@@ -4,8 +4,8 @@
  * {@code org.apache.ratis}.
  *
  * <p>{@link io.quorate.server.raft.ratis.RatisGroup} is the main implementation. {@link
- * io.quorate.server.raft.ratis.DivisionSupervisor} restarts the local Raft member (a "division" in
- * Ratis) whenever it closes. The {@code workaround} subpackage corrects Ratis behavior that does
+ * io.quorate.server.raft.ratis.RaftMemberSupervisor} restarts the local Raft member (a "division"
+ * in Ratis) whenever it closes. The {@code workaround} subpackage corrects Ratis behavior that does
  * not suit Quorate, and the {@code log} subpackage inspects the Raft log files.
  */
 @NullMarked

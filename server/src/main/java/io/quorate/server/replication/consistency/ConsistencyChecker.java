@@ -154,7 +154,7 @@ public final class ConsistencyChecker implements AutoCloseable {
    * Records the result of the leader's latest scrub (full data comparison).
    *
    * @param dispute a description of a mismatch that needs an operator because no member will halt,
-   * or an empty string if there is none
+   *     or an empty string if there is none
    * @param leaderIsWrong whether this node is one of the members with wrong data
    */
   void onScrubResult(String dispute, boolean leaderIsWrong) {
@@ -166,8 +166,8 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns whether a member has been resynced since the last scrub (full data comparison), so
-   * that the mismatch found by that scrub may be repaired. Thread-safe.
+   * Returns whether a member has been resynced since the last scrub (full data comparison), so that
+   * the mismatch found by that scrub may be repaired. Thread-safe.
    */
   boolean isScrubOutdated() {
     return replaced && !scrubResult.getDispute().isEmpty();

@@ -1,8 +1,8 @@
 package io.quorate.server.replication.consistency;
 
 import io.quorate.command.Bytes;
-import io.quorate.engine.RecordName;
 import io.quorate.engine.StateView;
+import io.quorate.engine.StoredRecordIdentity;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.v1.ScrubReport;
@@ -46,7 +46,7 @@ public final class ScrubCoordinator implements AutoCloseable {
   private final Supplier<CompletableFuture<Long>> proposeMark;
   private final ConsistencyChecker consistencyChecker;
   private final long intervalNanos;
-  private final ScrubSnapshot localSnapshot;
+  private final ScrubParticipant localSnapshot;
   private final Predicate<String> isWitness;
   private final PeriodicTask thread;
 
@@ -76,7 +76,7 @@ public final class ScrubCoordinator implements AutoCloseable {
       Supplier<CompletableFuture<Long>> proposeMark,
       ConsistencyChecker consistencyChecker,
       Duration interval,
-      ScrubSnapshot localSnapshot,
+      ScrubParticipant localSnapshot,
       Predicate<String> isWitness) {
     this.isWitness = isWitness;
     this.replicator = replicator;
@@ -96,7 +96,7 @@ public final class ScrubCoordinator implements AutoCloseable {
   public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
     ScrubReport running = progress;
     if (running == null && request.getStart()) {
-      running = ScrubSnapshot.RUNNING;
+      running = ScrubParticipant.RUNNING;
       progress = running;
       requestedIds = ids;
       thread.wake();
@@ -169,7 +169,7 @@ public final class ScrubCoordinator implements AutoCloseable {
         : sender.apply(member, request);
   }
 
-  private RecordName name(ColumnFamily family, Bytes key) {
+  private StoredRecordIdentity name(ColumnFamily family, Bytes key) {
     return state
         .query(
             engine -> {
@@ -177,7 +177,8 @@ public final class ScrubCoordinator implements AutoCloseable {
                 return view.name(family, key);
               }
             })
-        .orElseGet(() -> new RecordName(family.name(), "", key)); // this node has just halted
+        .orElseGet(
+            () -> new StoredRecordIdentity(family.name(), "", key)); // this node has just halted
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.quorate.server.replication.consistency;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
-import io.quorate.engine.RecordName;
+import io.quorate.engine.StoredRecordIdentity;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.internal.v1.PinSnapshot;
@@ -69,9 +69,9 @@ final class StateComparison {
 
   private final Membership membership;
   private final BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender;
-  private final BiFunction<ColumnFamily, Bytes, RecordName> names;
+  private final BiFunction<ColumnFamily, Bytes, StoredRecordIdentity> names;
   private final Consumer<ScrubReport> listener;
-  private final ScrubReport.Builder report = ScrubSnapshot.RUNNING.toBuilder();
+  private final ScrubReport.Builder report = ScrubParticipant.RUNNING.toBuilder();
 
   /** The peer IDs of the members that are still being compared. */
   private final Set<String> compared;
@@ -123,7 +123,7 @@ final class StateComparison {
       Set<String> ids,
       Membership membership,
       BiFunction<String, CompareRequest, CompletableFuture<CompareReply>> sender,
-      BiFunction<ColumnFamily, Bytes, RecordName> names,
+      BiFunction<ColumnFamily, Bytes, StoredRecordIdentity> names,
       Consumer<ScrubReport> listener) {
     this.compared = new TreeSet<>(ids);
     this.membership = membership;
@@ -203,8 +203,8 @@ final class StateComparison {
 
   /**
    * Reads the next key range on all members and returns their checksums. The first member chooses
-   * the end key. The others read up to the same key, or stop earlier if they have more data in
-   * that range. Returns an empty map if all members have dropped out of the comparison.
+   * the end key. The others read up to the same key, or stop earlier if they have more data in that
+   * range. Returns an empty map if all members have dropped out of the comparison.
    */
   private Map<String, CompareReply> readRange(ColumnFamily family, ByteString from)
       throws InterruptedException {
@@ -280,7 +280,7 @@ final class StateComparison {
     if (tally.allEqual()) {
       return;
     }
-    RecordName name = names.apply(family, Bytes.wrap(key.toByteArray()));
+    StoredRecordIdentity name = names.apply(family, Bytes.wrap(key.toByteArray()));
     Set<String> outvoted = tally.outvoted();
     Difference difference =
         Difference.newBuilder()
@@ -375,8 +375,8 @@ final class StateComparison {
 
   /**
    * Returns whether a majority of voters would remain if the members with wrong data halted. To
-   * find out whether the voters outside the comparison are running, the method sends them the
-   * scrub report and checks for a response.
+   * find out whether the voters outside the comparison are running, the method sends them the scrub
+   * report and checks for a response.
    */
   private boolean canHalt(Set<String> requested) throws InterruptedException {
     if (requested.stream().noneMatch(this::isWrong)) {
@@ -426,9 +426,9 @@ final class StateComparison {
   }
 
   /**
-   * Returns a description of a data mismatch that needs an operator, or an empty string if there
-   * is none. Normally a member with wrong data halts by itself, but no member halts if, for
-   * example, no majority agrees on the correct data.
+   * Returns a description of a data mismatch that needs an operator, or an empty string if there is
+   * none. Normally a member with wrong data halts by itself, but no member halts if, for example,
+   * no majority agrees on the correct data.
    */
   String dispute(Set<String> requested) {
     String notHalted =

@@ -6,7 +6,7 @@
  * io.quorate.server.replication.consistency.ScrubCoordinator} compares the data on their disks and
  * reports the keys that differ. It does so by running a {@link
  * io.quorate.server.replication.consistency.StateComparison}, which queries each member's {@link
- * io.quorate.server.replication.consistency.ScrubSnapshot}.
+ * io.quorate.server.replication.consistency.ScrubParticipant}.
  */
 @NullMarked
 package io.quorate.server.replication.consistency;

@@ -7,7 +7,7 @@ import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
-import io.quorate.server.raft.UnreachablePrimaryError;
+import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.transport.peer.PeerTransport;
 import io.quorate.status.ReplicaState;
 import java.time.Duration;
@@ -108,7 +108,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   /** Returns this node's own status as a replica, or empty if it is the leader. Thread-safe. */
   public Optional<ReplicaStatus> self() {
     Leadership leadership = replicator.leadership();
-    String leader = UnreachablePrimaryError.primaryOf(replicator).orElse(leadership.leader());
+    String leader = UnreachablePrimaryAdvice.primaryOf(replicator).orElse(leadership.leader());
     return leadership.isLeader()
         ? Optional.empty()
         : Optional.of(withConnection(ownStatus(lastBroadcast), leader));
@@ -183,7 +183,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
    * this node.
    *
    * @param unknown true if no broadcast has arrived since startup. Otherwise the last broadcast is
-   * outdated or omits this node, for example because this node sent it while it was the leader
+   *     outdated or omits this node, for example because this node sent it while it was the leader
    */
   private ReplicaStatus estimateOwnStatus(
       Optional<ReplicaStatus> reported, Duration age, boolean unknown) {

@@ -9,10 +9,10 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
-import io.quorate.server.raft.EffectiveMode;
+import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.Membership;
-import io.quorate.server.raft.PrimaryCommit;
-import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.PrimaryCommitPolicy;
+import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.state.LocalState;
@@ -92,7 +92,7 @@ public final class InSyncSetManager implements AutoCloseable {
     Optional<ReplicaSet> current = replicator.replicas();
     current.ifPresent(this::flushIfChanged);
     if (!replicator.leadership().ready()
-        || !(replicator.commitPolicy() instanceof PrimaryCommit policy)
+        || !(replicator.commitPolicy() instanceof PrimaryCommitPolicy policy)
         || !policy.isLocalPrimary()
         || entryVersion.getAsInt() < Entry.REPLICA_SETS) {
       return;
@@ -141,7 +141,7 @@ public final class InSyncSetManager implements AutoCloseable {
    * Returns the in-sync set that should be in effect, or empty if more replicas must join or become
    * reachable first.
    */
-  private Optional<ReplicaSet> next(PrimaryCommit policy, Optional<ReplicaSet> current) {
+  private Optional<ReplicaSet> next(PrimaryCommitPolicy policy, Optional<ReplicaSet> current) {
     Membership membership = replicator.membership();
     Set<String> before = current.map(ReplicaSet::members).orElse(Set.of());
     Set<String> members = new HashSet<>(Set.of(replicator.self()));
@@ -150,7 +150,7 @@ public final class InSyncSetManager implements AutoCloseable {
         members.add(learner);
       }
     }
-    EffectiveMode mode = policy.mode(current);
+    EffectiveReplicationMode mode = policy.mode(current);
     int quorum =
         Math.min(mode.members(), Math.max(members.size(), current.map(ReplicaSet::rule).orElse(1)));
     if (quorum > members.size()) {
@@ -168,8 +168,8 @@ public final class InSyncSetManager implements AutoCloseable {
     Set<String> reachable =
         members.stream().filter(policy::isReachable).collect(Collectors.toSet());
     // A write quorum that the reachable members cannot meet would block all writes.
-    return Quorums.isInEffect(next, current.orElse(null), reachable)
-            && Quorums.meetsWriteQuorum(next, reachable)
+    return QuorumCalculator.isInEffect(next, current.orElse(null), reachable)
+            && QuorumCalculator.meetsWriteQuorum(next, reachable)
         ? Optional.of(next)
         : Optional.empty();
   }

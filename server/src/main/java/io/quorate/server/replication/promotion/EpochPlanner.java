@@ -70,7 +70,7 @@ final class EpochPlanner {
       Ballot ballot,
       String firstPrimary,
       boolean elected,
-      @Nullable ModeChange change,
+      @Nullable ReplicationModeChange change,
       boolean upgraded) {
     ReplicaSet initialSet = initialInSyncSet(sealed, ballot, firstPrimary, elected, change);
     return buildGroup(sealed, ballot, initialSet, MemberStates.end(sealed.best()), false, upgraded);
@@ -81,7 +81,7 @@ final class EpochPlanner {
       Ballot ballot,
       String firstPrimary,
       boolean elected,
-      @Nullable ModeChange change) {
+      @Nullable ReplicationModeChange change) {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
     ReplicaSet known = sealed.latestInSyncSetInModeOf(firstPrimary);

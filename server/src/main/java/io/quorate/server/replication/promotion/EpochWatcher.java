@@ -94,8 +94,8 @@ public final class EpochWatcher implements AutoCloseable {
   }
 
   /**
-   * Returns why this node last failed to follow the cluster into its latest epoch (primary
-   * tenure), or an empty string if no failure is known.
+   * Returns why this node last failed to follow the cluster into its latest epoch (primary tenure),
+   * or an empty string if no failure is known.
    */
   public String failureReason() {
     return lastFailure;

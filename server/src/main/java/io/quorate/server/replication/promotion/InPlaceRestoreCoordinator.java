@@ -41,7 +41,7 @@ final class InPlaceRestoreCoordinator {
    */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(10);
 
-  private final PromotionRpc rpc;
+  private final PromotionRpcClient rpc;
   private final Consumer<PromotionRequest> resume;
 
   /**
@@ -50,22 +50,22 @@ final class InPlaceRestoreCoordinator {
    * @param resume a callback that returns the members to service with their existing data if the
    *     restore is aborted after their logs were frozen
    */
-  InPlaceRestoreCoordinator(PromotionRpc rpc, Consumer<PromotionRequest> resume) {
+  InPlaceRestoreCoordinator(PromotionRpcClient rpc, Consumer<PromotionRequest> resume) {
     this.rpc = rpc;
     this.resume = resume;
   }
 
   /**
-   * Restores the cluster from the backup, or only reports the effect if the request is a dry run.
-   * A restore discards all writes that were made after the backup.
+   * Restores the cluster from the backup, or only reports the effect if the request is a dry run. A
+   * restore discards all writes that were made after the backup.
    */
   PromotionReply run(PromotionRequest request) {
     TermIndex backupEnd = new TermIndex(request.getBackupTerm(), request.getBackupIndex());
-    MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     Deadline deadline = Deadline.after(ELECTION_TIMEOUT);
     while (!states.acceptsWrites(states.leader()) && !deadline.isPast()) {
-      PromotionRpc.pause(20);
-      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      PromotionRpcClient.pause(20);
+      states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     }
     String leader = states.leader();
     if (!states.acceptsWrites(leader)) {
@@ -103,7 +103,7 @@ final class InPlaceRestoreCoordinator {
             "the cluster has no leader until more members respond: {}",
             resumeFailure.error().getMessage());
         if (!sealed.byId().isEmpty()) {
-          throw PromotionFailure.of(rpc, "", 0, "", rejection);
+          throw PromotionErrorBuilder.of(rpc, "", 0, "", rejection);
         }
       }
       throw rejection;
@@ -128,7 +128,7 @@ final class InPlaceRestoreCoordinator {
               .map(member -> rpc.enter(member, next))
               .toList(),
           /* needsFirstPrimary= */ false);
-      after = rpc.queryStates(PromotionRpc.ENTER_TIMEOUT);
+      after = rpc.queryStates(PromotionRpcClient.ENTER_TIMEOUT);
     } catch (RequestException e) {
       throw unknownOutcome();
     }

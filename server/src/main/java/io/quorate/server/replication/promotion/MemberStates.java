@@ -8,8 +8,8 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.Quorums;
-import io.quorate.server.raft.Quorums.Loss;
+import io.quorate.server.raft.QuorumCalculator;
+import io.quorate.server.raft.QuorumCalculator.Loss;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -40,9 +40,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns a copy that omits the members whose removal is recorded in the most up-to-date log,
-   * but which a lagging member still lists. A removed member that responded is kept if it may be
-   * needed for a quorum.
+   * Returns a copy that omits the members whose removal is recorded in the most up-to-date log, but
+   * which a lagging member still lists. A removed member that responded is kept if it may be needed
+   * for a quorum.
    */
   MemberStates withoutRemoved() {
     PromotionStepReply best = best();
@@ -90,7 +90,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   boolean canStartWithElection(String firstPrimary) {
     Set<String> voters = new HashSet<>(latestInSyncSet().members());
     voters.add(firstPrimary);
-    return Quorums.canStartWithElection(voters, inDoubt());
+    return QuorumCalculator.canStartWithElection(voters, inDoubt());
   }
 
   /**
@@ -290,7 +290,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
             .orElseThrow();
     Set<String> complete = new HashSet<>(byId.keySet());
     complete.removeAll(damaged());
-    return Quorums.lossOf(inDoubt(), complete, end(best()), highWatermark);
+    return QuorumCalculator.lossOf(inDoubt(), complete, end(best()), highWatermark);
   }
 
   /**

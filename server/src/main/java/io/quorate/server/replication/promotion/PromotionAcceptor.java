@@ -37,8 +37,8 @@ public final class PromotionAcceptor {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * How long a state query waits for another promotion request to finish before reporting this
-   * node as busy. A request that opens the state store can take minutes.
+   * How long a state query waits for another promotion request to finish before reporting this node
+   * as busy. A request that opens the state store can take minutes.
    */
   private static final Duration QUERY_LOCK_TIMEOUT = Duration.ofMillis(300);
 
@@ -79,8 +79,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns this node's Raft group with its latest known members. Throws a {@code
-   * RequestException} if the node has not joined a cluster.
+   * Returns this node's Raft group with its latest known members. Throws a {@code RequestException}
+   * if the node has not joined a cluster.
    */
   GroupSpec group() {
     return participant
@@ -100,8 +100,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Persists the current member list, so that after a restart this node can ask the members
-   * whether a new primary was promoted in the meantime.
+   * Persists the current member list, so that after a restart this node can ask the members whether
+   * a new primary was promoted in the meantime.
    */
   void persistMembers() {
     Optional<GroupSpec> current = participant.group();
@@ -146,7 +146,7 @@ public final class PromotionAcceptor {
       executeStep(request);
       describe(reply);
       if (request.getQuery().hasUncommittedAfter()) {
-        UncommittedTail tail = new UncommittedTail();
+        UncommittedWritesCollector tail = new UncommittedWritesCollector();
         participant.entriesAfter(request.getQuery().getUncommittedAfter(), tail::add);
         reply.setUncommitted(tail.toProto());
       }
@@ -268,8 +268,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Moves this node into the epoch (primary tenure) that a promotion has started, either as the
-   * new primary or as a replica.
+   * Moves this node into the epoch (primary tenure) that a promotion has started, either as the new
+   * primary or as a replica.
    */
   @GuardedBy("step")
   private void enter(GroupSpec described) throws IOException {
@@ -301,8 +301,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Verifies that this node's log ends exactly at the position that the promotion coordinator
-   * chose as the start of the new epoch. Does nothing unless this node is the new primary.
+   * Verifies that this node's log ends exactly at the position that the promotion coordinator chose
+   * as the start of the new epoch. Does nothing unless this node is the new primary.
    */
   @GuardedBy("step")
   private void checkStartPosition(GroupSpec next) throws IOException {
@@ -341,8 +341,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns how long this node has been waiting for a promotion to complete since freezing its
-   * log, or zero if it is not waiting.
+   * Returns how long this node has been waiting for a promotion to complete since freezing its log,
+   * or zero if it is not waiting.
    */
   Duration waitingTime() {
     return isSealed() || !participant.hasLeader()

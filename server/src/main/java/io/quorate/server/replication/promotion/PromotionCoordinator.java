@@ -51,7 +51,7 @@ public final class PromotionCoordinator {
   private final PromotionAcceptor acceptor;
   private final String self;
   private final UnaryOperator<GroupSpec> rejoin;
-  private final PromotionRpc rpc;
+  private final PromotionRpcClient rpc;
   private final InPlaceRestoreCoordinator restore;
   private final ReentrantLock promotionLock = new ReentrantLock();
   private final AtomicBoolean requestInProgress = new AtomicBoolean();
@@ -77,7 +77,7 @@ public final class PromotionCoordinator {
     this.acceptor = acceptor;
     this.self = self.id();
     this.rejoin = rejoin;
-    this.rpc = new PromotionRpc(acceptor, self, transport);
+    this.rpc = new PromotionRpcClient(acceptor, self, transport);
     this.restore = new InPlaceRestoreCoordinator(rpc, this::attempt);
   }
 
@@ -103,7 +103,7 @@ public final class PromotionCoordinator {
     acceptor.announcePromotion(CLAIM_TIMEOUT);
     try {
       // Wait briefly for any automatically started promotion, which is usually short.
-      return runExclusively(PromotionRpc.BUSY_TIMEOUT, () -> run(request));
+      return runExclusively(PromotionRpcClient.BUSY_TIMEOUT, () -> run(request));
     } finally {
       acceptor.announcePromotion(Duration.ZERO);
       requestInProgress.set(false);
@@ -125,7 +125,7 @@ public final class PromotionCoordinator {
       if (deadline.isPast()) {
         throw RequestException.refused("this node is already coordinating a promotion");
       }
-      PromotionRpc.pause(5);
+      PromotionRpcClient.pause(5);
     }
     try {
       return action.get();
@@ -139,7 +139,7 @@ public final class PromotionCoordinator {
     rpc.redial();
     MemberStates states = queryUnlessContended(request);
     if (!request.getMode().isEmpty()) {
-      return ModeChange.run(
+      return ReplicationModeChange.run(
           request,
           states,
           (promotion, change) ->
@@ -171,7 +171,7 @@ public final class PromotionCoordinator {
    */
   private MemberStates queryUnlessContended(PromotionRequest request) {
     boolean isPlan = request.getDryRun();
-    MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     states = lacksReplica(states, request) ? rpc.queryStatesWithLongTimeout() : states;
     Deadline deadline = Deadline.after(RIVAL_BACKOFF_TIMEOUT);
     long epoch = states.group().epoch();
@@ -189,8 +189,8 @@ public final class PromotionCoordinator {
       if (isPlan || rival.compareTo(self) < 0 || states.isAnySealed() || deadline.isPast()) {
         throw promotionInProgress(states.name(rival));
       }
-      PromotionRpc.pause(20);
-      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      PromotionRpcClient.pause(20);
+      states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
       if (states.group().epoch() != epoch) {
         throw promotionInProgress(states.name(rival));
       }
@@ -204,7 +204,7 @@ public final class PromotionCoordinator {
   }
 
   private PromotionReply attempt(PromotionRequest request) {
-    MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+    MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     return new PromotionExecutor(rpc, request, null, System.nanoTime()).run(states);
   }
 
@@ -214,7 +214,7 @@ public final class PromotionCoordinator {
    *
    * @return whether this node was in an earlier epoch
    * @throws RequestException if a member has a diverged history, or if the leader of the latest
-   * epoch does not admit this node
+   *     epoch does not admit this node
    */
   public boolean followLatest() throws IOException {
     GroupSpec mine = acceptor.lastKnownGroup();
@@ -254,7 +254,7 @@ public final class PromotionCoordinator {
 
   /** Returns the id of the most recent leader if it responds, or an empty string otherwise. */
   String reachableLeader() {
-    MemberStates states = rpc.queryStates(PromotionRpc.ENTER_TIMEOUT);
+    MemberStates states = rpc.queryStates(PromotionRpcClient.ENTER_TIMEOUT);
     return states.byId().containsKey(states.leader()) ? states.leader() : "";
   }
 }

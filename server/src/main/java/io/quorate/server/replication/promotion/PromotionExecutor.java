@@ -9,7 +9,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.Quorums.Loss;
+import io.quorate.server.raft.QuorumCalculator.Loss;
 import io.quorate.server.replication.promotion.PromotionPlanner.Finish;
 import io.quorate.server.replication.promotion.PromotionPlanner.Plan;
 import io.quorate.server.replication.promotion.PromotionPlanner.Retry;
@@ -47,7 +47,7 @@ final class PromotionExecutor {
    */
   private static final int MAX_ATTEMPTS = 4;
 
-  private final PromotionRpc rpc;
+  private final PromotionRpcClient rpc;
   private final PromotionRequest request;
   private final PromotionPlanner planner;
 
@@ -58,8 +58,8 @@ final class PromotionExecutor {
   private boolean begun;
 
   /**
-   * The number of the last epoch (primary tenure) that this promotion asked a member to start, or
-   * 0 if there is none.
+   * The number of the last epoch (primary tenure) that this promotion asked a member to start, or 0
+   * if there is none.
    */
   private long startedEpoch;
 
@@ -103,9 +103,9 @@ final class PromotionExecutor {
    * @param startNanos the {@link System#nanoTime} of the request
    */
   PromotionExecutor(
-      PromotionRpc rpc,
+      PromotionRpcClient rpc,
       PromotionRequest request,
-      @Nullable ModeChange modeChange,
+      @Nullable ReplicationModeChange modeChange,
       long startNanos) {
     this.rpc = rpc;
     this.request = request;
@@ -140,7 +140,7 @@ final class PromotionExecutor {
       return retryUntilDone(plan, target, deadline);
     } catch (RequestException e) {
       throw begun
-          ? PromotionFailure.of(
+          ? PromotionErrorBuilder.of(
               rpc, plan.requestedPrimary(), startedEpoch, lossNote + loweredQuorumNote, e)
           : e;
     }
@@ -152,7 +152,7 @@ final class PromotionExecutor {
   private PromotionReply retryUntilDone(Plan plan, String firstTarget, Deadline deadline) {
     Retry last = new Retry(firstTarget, "");
     for (int attempts = 1; ; attempts++) {
-      MemberStates states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
       boolean elected = PromotionPlanner.isElected(request, states);
       states = awaitCatchUp(states, last.target(), elected, deadline);
       Optional<String> unsealed =
@@ -178,7 +178,7 @@ final class PromotionExecutor {
       }
       startEpoch(states, last.target(), elected);
       // Back off for a random time, so that two coordinators do not livelock.
-      PromotionRpc.pause(ThreadLocalRandom.current().nextLong(50, 500));
+      PromotionRpcClient.pause(ThreadLocalRandom.current().nextLong(50, 500));
     }
   }
 
@@ -193,8 +193,8 @@ final class PromotionExecutor {
         && !elected
         && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
         && !deadline.isPast()) {
-      PromotionRpc.pause(20); // the primary still accepts writes during this wait
-      states = rpc.queryStates(PromotionRpc.BUSY_TIMEOUT);
+      PromotionRpcClient.pause(20); // the primary still accepts writes during this wait
+      states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     }
     return states;
   }
@@ -251,7 +251,7 @@ final class PromotionExecutor {
             : " stopped responding during the promotion";
     startedEpoch = epoch;
     GroupSpec.Member member = next.peer(firstPrimary).orElseThrow();
-    if (PromotionRpc.awaitReply(rpc.enter(member, next)).isEmpty()) {
+    if (PromotionRpcClient.awaitReply(rpc.enter(member, next)).isEmpty()) {
       return; // the outcome is unknown; the next attempt uses a higher ballot
     }
     // Tell the other members to follow the new primary, which needs some of them before it can
@@ -264,7 +264,11 @@ final class PromotionExecutor {
       }
     }
     rpc.awaitServing(
-        next, sealed, Deadline.after(PromotionRpc.ENTER_TIMEOUT), following, !next.isElected());
+        next,
+        sealed,
+        Deadline.after(PromotionRpcClient.ENTER_TIMEOUT),
+        following,
+        !next.isElected());
   }
 
   private PromotionReply result(Plan plan, MemberStates states, String remark) {

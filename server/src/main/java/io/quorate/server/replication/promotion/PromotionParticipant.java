@@ -90,8 +90,8 @@ public interface PromotionParticipant {
   boolean hasLeader();
 
   /**
-   * Aborts an {@link #enter} call that is downloading a snapshot from another member. May be
-   * called from any thread.
+   * Aborts an {@link #enter} call that is downloading a snapshot from another member. May be called
+   * from any thread.
    */
   void stopCopying();
 

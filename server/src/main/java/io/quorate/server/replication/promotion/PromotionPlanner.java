@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param modeChange the mode of the next epoch, or null to keep the current mode
  */
-record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChange) {
+record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChange modeChange) {
   /**
    * The maximum lag, in entries, at which a replica may be promoted. Writes are unavailable while
    * the target fetches the missing entries.
@@ -76,7 +76,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
           .orElseThrow(
               () ->
                   RequestException.refused(
-                      "no replica is reachable" + PromotionFailure.recoveryAdvice(states)))
+                      "no replica is reachable" + PromotionErrorBuilder.recoveryAdvice(states)))
           .getNodeId();
     }
     List<GroupSpec.Member> named = findMembers(states, node);
@@ -91,7 +91,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
       throw RequestException.refused(
           node
               + " is unreachable; start it, or choose another replica"
-              + PromotionFailure.recoveryAdvice(states));
+              + PromotionErrorBuilder.recoveryAdvice(states));
     }
     return id;
   }
@@ -224,8 +224,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ModeChange modeChang
   }
 
   /**
-   * Returns whether the promotion can finish with the current leader, which is possible only if
-   * the request did not name a member to promote.
+   * Returns whether the promotion can finish with the current leader, which is possible only if the
+   * request did not name a member to promote.
    */
   private static boolean isAcceptableLeader(
       PromotionRequest request, MemberStates states, String formerLeader) {

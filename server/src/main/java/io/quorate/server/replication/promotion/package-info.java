@@ -9,8 +9,8 @@
  * it. All epochs share one Raft group and its log. Each epoch has its own range of terms, and
  * members follow only a leader of their own epoch. {@link
  * io.quorate.server.replication.promotion.PromotionAcceptor} implements a member's side of the
- * protocol. Only {@link io.quorate.server.raft.Quorums} decides which members form a quorum and
- * what is lost without one.
+ * protocol. Only {@link io.quorate.server.raft.QuorumCalculator} decides which members form a
+ * quorum and what is lost without one.
  *
  * <p>The coordinator may crash after any step, and any node can then start over with a higher
  * epoch. Members that were left sealed do so automatically after a few seconds ({@link

@@ -45,7 +45,8 @@ public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
 
   /**
-   * The suffix of the human-readable file of logged operations; see {@link RolledBackOperations}.
+   * The suffix of the human-readable file of logged operations; see {@link
+   * RolledBackOperationsFile}.
    */
   private static final String OPERATIONS = ".jsonl";
 
@@ -73,8 +74,8 @@ public final class RollbackStore {
   }
 
   /**
-   * Saves the writes after log position {@code end}, which are about to be rolled back, unless
-   * they have already been saved. Returns empty if there are no client writes among them.
+   * Saves the writes after log position {@code end}, which are about to be rolled back, unless they
+   * have already been saved. Returns empty if there are no client writes among them.
    */
   public Optional<Rollback> add(
       GroupSpec former, GroupSpec next, Path log, StateView state, TermIndex end)
@@ -88,7 +89,8 @@ public final class RollbackStore {
       }
     }
     DurableFiles.createDirectories(directory);
-    long operations = RolledBackOperations.write(log, end, directory.resolve(name + OPERATIONS));
+    long operations =
+        RolledBackOperationsFile.write(log, end, directory.resolve(name + OPERATIONS));
     var changed =
         new RolledBackChanges(state, Objects.requireNonNull(next.lineage())::mayHaveCommitted);
     long firstChange = state.firstChangeAfter(end);
@@ -123,8 +125,8 @@ public final class RollbackStore {
   }
 
   /**
-   * Returns whether some rolled-back writes cannot be saved, because the Raft log or the change
-   * log has been trimmed past the last entry that is kept.
+   * Returns whether some rolled-back writes cannot be saved, because the Raft log or the change log
+   * has been trimmed past the last entry that is kept.
    */
   private static boolean isIncomplete(Path log, StateView state, long end) throws IOException {
     List<LogSegmentFile> segments = LogSegmentFile.scan(log);
@@ -212,7 +214,7 @@ public final class RollbackStore {
    */
   private Rollback withOperations(Rollback rollback) {
     Path file = directory.resolve(rollback.getName() + OPERATIONS);
-    TermIndex last = RolledBackOperations.last(file).orElse(new TermIndex(0, 0));
+    TermIndex last = RolledBackOperationsFile.last(file).orElse(new TermIndex(0, 0));
     return rollback.toBuilder()
         .setFile(file.toString())
         .setLastTerm(last.term())
@@ -282,7 +284,8 @@ public final class RollbackStore {
   private Path changes(Rollback rollback) throws IOException {
     Path file = directory.resolve(rollback.getName() + CHANGES);
     if (!Files.exists(file)) {
-      var changes = new ArrayList<>(RolledBackOperations.operations(Path.of(rollback.getFile())));
+      var changes =
+          new ArrayList<>(RolledBackOperationsFile.operations(Path.of(rollback.getFile())));
       Consumer<RolledBackRecord> add =
           record -> {
             var change =

@@ -53,9 +53,9 @@ final class RolledBackChanges {
   }
 
   /**
-   * Collects the rolled-back changes from the change log, starting at sequence number {@code
-   * from}. For each change that may have been committed, the log position and affected keys are
-   * written to the file {@code headers}.
+   * Collects the rolled-back changes from the change log, starting at sequence number {@code from}.
+   * For each change that may have been committed, the log position and affected keys are written to
+   * the file {@code headers}.
    */
   void collect(long from, Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {

@@ -45,7 +45,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointFetcher.class);
 
   private final Path root;
-  private final CheckpointSource source;
+  private final CheckpointDownloadClient source;
   private final TransferConfig config;
   private final LocalFiles localFiles;
   private final UsableSpace usableSpace;
@@ -100,7 +100,10 @@ public final class CheckpointFetcher implements AutoCloseable {
    * {@code transfer} subdirectory if it does not exist.
    */
   public CheckpointFetcher(
-      Path directory, CheckpointSource source, TransferConfig config, LongAdder downloadedBytes)
+      Path directory,
+      CheckpointDownloadClient source,
+      TransferConfig config,
+      LongAdder downloadedBytes)
       throws IOException {
     this(
         directory,
@@ -112,7 +115,10 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   public CheckpointFetcher(
-      Path groupDirectory, CheckpointSource source, TransferConfig config, LocalFiles localFiles)
+      Path groupDirectory,
+      CheckpointDownloadClient source,
+      TransferConfig config,
+      LocalFiles localFiles)
       throws IOException {
     this(
         groupDirectory,
@@ -125,7 +131,7 @@ public final class CheckpointFetcher implements AutoCloseable {
 
   CheckpointFetcher(
       Path groupDirectory,
-      CheckpointSource source,
+      CheckpointDownloadClient source,
       TransferConfig config,
       LocalFiles localFiles,
       UsableSpace usableSpace,
@@ -142,17 +148,17 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Downloads a checkpoint (state snapshot) at or above a log index from one of the given nodes.
-   * If a suitable checkpoint has already been downloaded, it is returned without contacting any
-   * node. If a download is in progress, its future is returned regardless of the arguments,
-   * because Ratis repeats its install-snapshot notification.
+   * Downloads a checkpoint (state snapshot) at or above a log index from one of the given nodes. If
+   * a suitable checkpoint has already been downloaded, it is returned without contacting any node.
+   * If a download is in progress, its future is returned regardless of the arguments, because Ratis
+   * repeats its install-snapshot notification.
    *
    * @param addresses the {@code host:port} addresses of the nodes in order of preference; the next
-   * is tried after an attempt that makes no progress
+   *     is tried after an attempt that makes no progress
    * @param minimumIndex the lowest acceptable index, which is the leader's first log index minus 1
    * @return a future that fails with the last error after {@link TransferConfig#attempts}
-   * consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
-   * insufficient; data already received is kept for the next fetch
+   *     consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
+   *     insufficient; data already received is kept for the next fetch
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
@@ -175,8 +181,8 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Downloads a snapshot like {@link #fetch(List, String, long)}, but uses a predicate instead of
-   * a minimum log index to decide which snapshots are acceptable.
+   * Downloads a snapshot like {@link #fetch(List, String, long)}, but uses a predicate instead of a
+   * minimum log index to decide which snapshots are acceptable.
    */
   public CompletableFuture<StagedCheckpoint> fetch(
       List<String> addresses, String groupId, Requirement requirement) {
@@ -258,7 +264,11 @@ public final class CheckpointFetcher implements AutoCloseable {
         // Bytes of a file that turned out to be corrupt do not count as progress.
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
-        LOG.info("fetching a checkpoint from {} failed (consecutive failures: {})", address, failures, e);
+        LOG.info(
+            "fetching a checkpoint from {} failed (consecutive failures: {})",
+            address,
+            failures,
+            e);
         if (failures >= config.attempts()) {
           throw e;
         }
@@ -309,11 +319,11 @@ public final class CheckpointFetcher implements AutoCloseable {
           "the sender offered a checkpoint at %s, but %s or later is required"
               .formatted(manifest.position(), requirement.description()));
     }
-    if (manifest.format() > StateCheckpoints.FORMAT) {
+    if (manifest.format() > EngineCheckpointFactory.FORMAT) {
       source.close(address, manifest.id());
       throw new IOException(
           "the sender offered a checkpoint in format %d, but this version supports only formats up to %d"
-              .formatted(manifest.format(), StateCheckpoints.FORMAT));
+              .formatted(manifest.format(), EngineCheckpointFactory.FORMAT));
     }
   }
 

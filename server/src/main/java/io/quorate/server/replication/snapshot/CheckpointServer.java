@@ -71,16 +71,16 @@ public final class CheckpointServer implements AutoCloseable {
   private final Object backupsLock = new Object();
 
   /**
-   * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds
-   * entries, while holding a lock. Any thread may remove entries.
+   * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds entries,
+   * while holding a lock. Any thread may remove entries.
    */
   private final Map<String, RetainedCheckpoint> retained = new ConcurrentHashMap<>();
 
   private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
   /**
-   * Whether the server has been closed. The field is written under both snapshot creation locks,
-   * so no snapshot is created after the server closes.
+   * Whether the server has been closed. The field is written under both snapshot creation locks, so
+   * no snapshot is created after the server closes.
    */
   private volatile boolean closed;
 
@@ -154,8 +154,8 @@ public final class CheckpointServer implements AutoCloseable {
   /**
    * Returns the manifest of a checkpoint (state snapshot) for the given node. The node's previous
    * checkpoint is reused if the log still contains all entries after it; otherwise a new one is
-   * created. Throws {@code OVERLOADED} if too many checkpoints are retained, and {@code REFUSED}
-   * if the Raft group is not open on this node.
+   * created. Throws {@code OVERLOADED} if too many checkpoints are retained, and {@code REFUSED} if
+   * the Raft group is not open on this node.
    */
   public Manifest open(String group, String nodeId) throws IOException {
     synchronized (isForBackup(nodeId) ? backupsLock : membersLock) {

@@ -1,26 +1,29 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
-import io.quorate.kv.ScanSlice;
+import io.quorate.kv.RangeScanPage;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.ReadApi;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 
 /**
- * Reads the first page of a scan, after waiting until this node satisfies the requested
- * consistency level. If the client asked to keep the snapshot open, later pages are read from that
- * snapshot without waiting.
+ * Reads the first page of a scan, after waiting until this node satisfies the requested consistency
+ * level. If the client asked to keep the snapshot open, later pages are read from that snapshot
+ * without waiting.
  */
-abstract class FirstPageScan<T> implements ReadOperation<ScanSlice, T> {
+abstract class FirstPageScan<T> implements ReadOperation<RangeScanPage, T> {
   final ScanRange range;
   private final Bytes from;
-  private final CursorTable cursors;
-  private final RequestMemory.Reservation memory;
+  private final ScanCursorTable cursors;
+  private final RequestMemoryLimiter.Reservation memory;
 
   private FirstPageScan(
-      ScanRange range, Bytes from, CursorTable cursors, RequestMemory.Reservation memory) {
+      ScanRange range,
+      Bytes from,
+      ScanCursorTable cursors,
+      RequestMemoryLimiter.Reservation memory) {
     this.memory = memory;
     this.range = range;
     this.from = from;
@@ -33,12 +36,12 @@ abstract class FirstPageScan<T> implements ReadOperation<ScanSlice, T> {
   }
 
   @Override
-  public ScanSlice read(ViewHandle handle) {
+  public RangeScanPage read(ReadViewHandle handle) {
     return range.read(handle.view().metered(memory::grow), from);
   }
 
-  CursorTable.Pin pin(ViewHandle handle, ResponseHeader header) {
-    CursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header);
+  ScanCursorTable.Pin pin(ReadViewHandle handle, ResponseHeader header) {
+    ScanCursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header);
     handle.keep();
     return pin;
   }
@@ -54,14 +57,14 @@ abstract class FirstPageScan<T> implements ReadOperation<ScanSlice, T> {
         ScanRange range,
         Bytes from,
         boolean pinned,
-        CursorTable cursors,
-        RequestMemory.Reservation memory) {
+        ScanCursorTable cursors,
+        RequestMemoryLimiter.Reservation memory) {
       super(range, from, cursors, memory);
       this.pinned = pinned;
     }
 
     @Override
-    public ReadReply finish(ScanSlice slice, ViewHandle handle, ResponseHeader header) {
+    public ReadReply finish(RangeScanPage slice, ReadViewHandle handle, ResponseHeader header) {
       ScanPage.Builder page = ScanRange.page(slice);
       if (!slice.resume().isEmpty()) {
         PageToken next =
@@ -80,15 +83,16 @@ abstract class FirstPageScan<T> implements ReadOperation<ScanSlice, T> {
 
     OfStream(
         ScanRange range,
-        CursorTable cursors,
+        ScanCursorTable cursors,
         ReadErrorMapper failures,
-        RequestMemory.Reservation memory) {
+        RequestMemoryLimiter.Reservation memory) {
       super(range, range.start(), cursors, memory);
       this.failures = failures;
     }
 
     @Override
-    public ReadApi.PinnedScan finish(ScanSlice slice, ViewHandle handle, ResponseHeader header) {
+    public ReadApi.PinnedScan finish(
+        RangeScanPage slice, ReadViewHandle handle, ResponseHeader header) {
       return slice.resume().isEmpty() || slice.records().size() == range.limit()
           ? new StreamedScan(range, slice, header, null, failures)
           : new StreamedScan(range, slice, header, pin(handle, header), failures);

@@ -5,10 +5,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the leader lease, which lets the leader serve {@code LEASE} reads without contacting
- * other nodes. After a quorum has confirmed its leadership, the leader assumes that no other
- * leader exists for 0.9 times the minimum election timeout. This period starts when the
- * confirmation requests were <em>sent</em>.
+ * Tracks the leader lease, which lets the leader serve {@code LEASE} reads without contacting other
+ * nodes. After a quorum has confirmed its leadership, the leader assumes that no other leader
+ * exists for 0.9 times the minimum election timeout. This period starts when the confirmation
+ * requests were <em>sent</em>.
  *
  * <p>The lease is deliberately a weaker guarantee than confirming leadership for each read. A
  * confirmation request does not reset a voter's election timer, so the voter may take part in an
@@ -27,7 +27,7 @@ public final class LeaderLease {
    * Creates a leader lease that is not valid until a quorum confirms this node's leadership.
    *
    * @param minElectionTimeoutNanos the minimum time that a voter waits for its leader before
-   * starting an election
+   *     starting an election
    */
   LeaderLease(long minElectionTimeoutNanos, LongSupplier nanoTime) {
     this.durationNanos = minElectionTimeoutNanos / 10 * 9;

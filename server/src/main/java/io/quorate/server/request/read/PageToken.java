@@ -8,14 +8,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Identifies where the next page of a scan starts. The token is opaque to clients and is encoded
- * as {@code 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}, where 2
- * is the format version.
+ * Identifies where the next page of a scan starts. The token is opaque to clients and is encoded as
+ * {@code 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}, where 2 is
+ * the format version.
  *
  * @param pin the random ID of the snapshot that is kept open for the scan; 0 means that the next
- * page is read from the latest data
- * @param generation a counter that changes whenever the node's database is replaced, as of the
- * time that the snapshot was taken
+ *     page is read from the latest data
+ * @param generation a counter that changes whenever the node's database is replaced, as of the time
+ *     that the snapshot was taken
  * @param node the peer ID of the node that holds the snapshot, or empty if there is no snapshot
  * @param range the hash of the scanned key range
  * @param resume the first key of the next page
@@ -46,8 +46,8 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
   }
 
   /**
-   * Decodes a page token. Throws {@code INVALID_ARGUMENT} unless the token was issued for a scan
-   * of the given key range.
+   * Decodes a page token. Throws {@code INVALID_ARGUMENT} unless the token was issued for a scan of
+   * the given key range.
    */
   static PageToken decode(ByteString wire, ScanRange range) {
     PageToken token;
@@ -55,7 +55,7 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
       ByteBuffer buffer = wire.asReadOnlyByteBuffer();
       byte version = buffer.get();
       if (version == OLD_VERSION) {
-        throw CursorTable.expired("the page token was issued by an older version of Quorate");
+        throw ScanCursorTable.expired("the page token was issued by an older version of Quorate");
       }
       if (version != VERSION) {
         throw RequestException.invalid("the page token has an unknown format");

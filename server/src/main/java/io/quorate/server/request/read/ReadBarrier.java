@@ -101,7 +101,7 @@ final class ReadBarrier {
    * consistency level.
    *
    * @param strict whether the leader must confirm its leadership again instead of relying on an
-   * earlier confirmation; set when a read is retried because its result was too stale
+   *     earlier confirmation; set when a read is retried because its result was too stale
    */
   CompletableFuture<ReadCondition> await(ReadOptions options, Deadline deadline, boolean strict) {
     if (readsBlocked) {
@@ -129,10 +129,10 @@ final class ReadBarrier {
   }
 
   /**
-   * Returns an upper bound on how stale the data in the given snapshot is, in milliseconds. 0
-   * means that the data is current, and -1 means that no bound is known. Returns empty if the
-   * snapshot no longer satisfies the read's consistency condition. The caller should then retry
-   * the read with a newly confirmed read index.
+   * Returns an upper bound on how stale the data in the given snapshot is, in milliseconds. 0 means
+   * that the data is current, and -1 means that no bound is known. Returns empty if the snapshot no
+   * longer satisfies the read's consistency condition. The caller should then retry the read with a
+   * newly confirmed read index.
    */
   OptionalLong staleness(ReadCondition condition, StateView view) {
     return switch (condition) {
@@ -173,9 +173,9 @@ final class ReadBarrier {
 
   /**
    * Obtains the read index for a bounded-staleness read, and waits until this node has applied it.
-   * Uses the cached read index if it is recent enough, and otherwise asks the leader for its
-   * latest one. If {@code strict} is set, the leader must first confirm its leadership with a
-   * quorum, which makes the read linearizable.
+   * Uses the cached read index if it is recent enough, and otherwise asks the leader for its latest
+   * one. If {@code strict} is set, the leader must first confirm its leadership with a quorum,
+   * which makes the read linearizable.
    */
   private CompletableFuture<ReadCondition> bounded(
       int maxStalenessMs, Deadline deadline, boolean strict) {

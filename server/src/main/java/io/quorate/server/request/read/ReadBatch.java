@@ -6,7 +6,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +25,7 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
    */
   private static final int LOOKUP_BATCH_SIZE = 16;
 
-  private final RequestMemory.Reservation memory;
+  private final RequestMemoryLimiter.Reservation memory;
   private final List<Bytes> keys = new ArrayList<>();
 
   /** The futures of the valid requests, in the same order as {@link #keys}. */
@@ -33,13 +33,13 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
 
   private final List<CompletableFuture<ReadReply>> futures = new ArrayList<>();
 
-  ReadBatch(List<ReadRequest> gets, RequestMemory.Reservation memory) {
+  ReadBatch(List<ReadRequest> gets, RequestMemoryLimiter.Reservation memory) {
     this.memory = memory;
     for (ReadRequest get : gets) {
       var future = new CompletableFuture<ReadReply>();
       futures.add(future);
       try {
-        keys.add(Query.key(get.getGet().getKey()));
+        keys.add(ReadQuery.key(get.getGet().getKey()));
         validFutures.add(future);
       } catch (RequestException e) {
         future.completeExceptionally(e);
@@ -63,7 +63,7 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   }
 
   @Override
-  public List<ReadReply.Builder> read(ViewHandle handle) {
+  public List<ReadReply.Builder> read(ReadViewHandle handle) {
     var replies = new ArrayList<ReadReply.Builder>(keys.size());
     if (keys.size() == 1) {
       replies.add(reply(handle.view().get(keys.getFirst())));
@@ -79,12 +79,12 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   }
 
   private ReadReply.Builder reply(Optional<KeyValue> found) {
-    return ReadReply.newBuilder().setGet(Query.result(found, memory));
+    return ReadReply.newBuilder().setGet(ReadQuery.result(found, memory));
   }
 
   @Override
   public List<ReadReply> finish(
-      List<ReadReply.Builder> replies, ViewHandle handle, ResponseHeader header) {
+      List<ReadReply.Builder> replies, ReadViewHandle handle, ResponseHeader header) {
     var finished = new ArrayList<ReadReply>(replies.size());
     for (ReadReply.Builder reply : replies) {
       finished.add(reply.setHeader(header).build());
@@ -99,7 +99,8 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
             .get(i)
             .completeExceptionally(
                 failure == null
-                    ? new IllegalStateException("the batch of reads completed without replies or an exception")
+                    ? new IllegalStateException(
+                        "the batch of reads completed without replies or an exception")
                     : failure);
       } else {
         validFutures.get(i).complete(replies.get(i));

@@ -3,8 +3,8 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.ConsistencyToken;
 
 /**
- * The condition that this node must satisfy to serve a read at the requested consistency level.
- * The condition must hold before the data is read, and is checked again afterward.
+ * The condition that this node must satisfy to serve a read at the requested consistency level. The
+ * condition must hold before the data is read, and is checked again afterward.
  */
 sealed interface ReadCondition {
   /** Returns the log index that the local state must have applied. */
@@ -46,8 +46,8 @@ sealed interface ReadCondition {
   }
 
   /**
-   * The condition for a linearizable read. This node must have applied a read index that the
-   * leader confirmed with a quorum after the read arrived.
+   * The condition for a linearizable read. This node must have applied a read index that the leader
+   * confirmed with a quorum after the read arrived.
    */
   record Confirmed(ConfirmedReadIndex point) implements ReadCondition {
     @Override
@@ -62,9 +62,9 @@ sealed interface ReadCondition {
   }
 
   /**
-   * The condition for a lease read. This node must have applied a read index that the leader
-   * issued after the read arrived, while it held its leader lease. If this node is the leader, it
-   * must still hold the lease after it has read the data.
+   * The condition for a lease read. This node must have applied a read index that the leader issued
+   * after the read arrived, while it held its leader lease. If this node is the leader, it must
+   * still hold the lease after it has read the data.
    */
   record Leased(ConfirmedReadIndex point) implements ReadCondition {
     @Override

@@ -22,13 +22,13 @@ final class ReadIndexResolver {
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final Consensus consensus;
-  private final ReadIndex local;
+  private final LeaderReadIndex local;
   private final RemoteReadIndex remote;
   private final LeaderChangeNotifier leaderChanges;
 
   ReadIndexResolver(
       Consensus consensus,
-      ReadIndex local,
+      LeaderReadIndex local,
       RemoteReadIndex remote,
       LeaderChangeNotifier leaderChanges) {
     this.consensus = consensus;

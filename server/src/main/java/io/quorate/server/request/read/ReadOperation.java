@@ -14,7 +14,7 @@ interface ReadOperation<B, T> {
   /** Returns whether the read may be too slow to run on the caller's thread. */
   boolean isLongRunning();
 
-  B read(ViewHandle handle);
+  B read(ReadViewHandle handle);
 
-  T finish(B result, ViewHandle handle, ResponseHeader header);
+  T finish(B result, ReadViewHandle handle, ResponseHeader header);
 }

@@ -19,7 +19,7 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.server.transport.peer.PeerTransport;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
 import java.util.List;
@@ -39,8 +39,8 @@ import java.util.function.LongSupplier;
  */
 public final class ReadService implements ReadApi, AutoCloseable {
   /**
-   * How long a read waits before it retries if this node has not yet applied the log index that
-   * the read requires.
+   * How long a read waits before it retries if this node has not yet applied the log index that the
+   * read requires.
    */
   private static final Duration STATE_RETRY = Duration.ofMillis(5);
 
@@ -64,7 +64,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private final ReadBarrier barrier;
   private final StateAccess state;
   private final ResponseHeaders headers;
-  final CursorTable cursors;
+  final ScanCursorTable cursors;
   private final ReadErrorMapper failures;
 
   private final Executor executor;
@@ -95,7 +95,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       Consensus consensus,
       StateAccess state,
       PeerTransport transport,
-      ReadIndex readIndex,
+      LeaderReadIndex readIndex,
       LeaderChangeNotifier leaderChanges,
       String nodeName,
       CursorLimits cursorLimits,
@@ -118,7 +118,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       Consensus consensus,
       StateAccess state,
       PeerTransport transport,
-      ReadIndex readIndex,
+      LeaderReadIndex readIndex,
       LeaderChangeNotifier leaderChanges,
       String nodeName,
       CursorLimits cursorLimits,
@@ -136,7 +136,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     this.barrier = new ReadBarrier(consensus, state, readPoints, readIndex.lease(), nanoTime);
     this.state = state;
     this.headers = new ResponseHeaders(consensus, nodeName);
-    this.cursors = new CursorTable(state, consensus.self(), cursorLimits, nanoTime);
+    this.cursors = new ScanCursorTable(state, consensus.self(), cursorLimits, nanoTime);
     this.failures = new ReadErrorMapper(state, onCorruption);
   }
 
@@ -150,8 +150,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
   }
 
   /**
-   * Returns whether reads are rejected because this node started with no data and has not caught
-   * up with the leader yet.
+   * Returns whether reads are rejected because this node started with no data and has not caught up
+   * with the leader yet.
    */
   public boolean areReadsBlocked() {
     return barrier.areReadsBlocked();
@@ -172,7 +172,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return Futures.callOn(executor, () -> dispatch(request, call));
+    return AsyncCalls.callOn(executor, () -> dispatch(request, call));
   }
 
   private CompletableFuture<ReadReply> dispatch(ReadRequest request, RequestContext call) {
@@ -181,7 +181,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
           if (request.hasScan()) {
             return readPage(request.getScan(), request.getOptions(), call);
           }
-          Query query = Query.of(request, call);
+          ReadQuery query = ReadQuery.of(request, call);
           return serve(
               request.getOptions(),
               call,
@@ -192,7 +192,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
                 }
 
                 @Override
-                public ReadReply.Builder read(ViewHandle handle) {
+                public ReadReply.Builder read(ReadViewHandle handle) {
                   var reply = ReadReply.newBuilder();
                   query.execute(
                       handle.view().metered(call.memory()::grow),
@@ -203,7 +203,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
                 @Override
                 public ReadReply finish(
-                    ReadReply.Builder reply, ViewHandle handle, ResponseHeader header) {
+                    ReadReply.Builder reply, ReadViewHandle handle, ResponseHeader header) {
                   return reply.setHeader(header).build();
                 }
               });
@@ -217,10 +217,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
     if (!batch.isEmpty()) {
       executor.execute(
           () ->
-              Futures.whenDone(
+              AsyncCalls.whenDone(
                   failures.guard(() -> serve(gets.getFirst().getOptions(), call, batch)),
                   (replies, failure) ->
-                      Futures.executeOrRun(replyExecutor, () -> batch.complete(replies, failure))));
+                      AsyncCalls.executeOrRun(
+                          replyExecutor, () -> batch.complete(replies, failure))));
     }
     return batch.futures();
   }
@@ -269,7 +270,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   }
 
   private static ReadReply pinnedPage(
-      ScanRange range, PageToken token, CursorTable.Pin pin, RequestContext call) {
+      ScanRange range, PageToken token, ScanCursorTable.Pin pin, RequestContext call) {
     if (call.deadline().isPast()) { // The client has probably retried already.
       throw RequestException.timeout(
           Outcome.NOT_APPLIED, "the deadline passed while waiting for earlier pages of this scan");
@@ -308,7 +309,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       ReadOperation<B, T> operation,
       boolean strict) {
     long generation = state.generation();
-    try (ViewHandle handle = new ViewHandle(state.view(), generation)) {
+    try (ReadViewHandle handle = new ReadViewHandle(state.view(), generation)) {
       // The local database may have been reopened at an earlier log index since this read finished
       // waiting. In that case, wait again until the required index has been applied.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {

@@ -9,7 +9,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.UnreachablePrimaryError;
+import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.transport.peer.PeerConnectionException;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class RemoteReadIndex {
   private final Consensus consensus;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
-  private final Map<Consistency, RoundCoalescer<ConfirmedReadIndex>> rounds;
+  private final Map<Consistency, RequestCoalescer<ConfirmedReadIndex>> rounds;
   private final Set<PendingRequest> inFlight = ConcurrentHashMap.newKeySet();
 
   RemoteReadIndex(Consensus consensus, PeerTransport transport, LongSupplier nanoTime) {
@@ -39,9 +39,9 @@ final class RemoteReadIndex {
     this.nanoTime = nanoTime;
     this.rounds =
         Map.of(
-            Consistency.LINEARIZABLE, new RoundCoalescer<>(() -> send(Consistency.LINEARIZABLE)),
-            Consistency.LEASE, new RoundCoalescer<>(() -> send(Consistency.LEASE)),
-            Consistency.BOUNDED, new RoundCoalescer<>(() -> send(Consistency.BOUNDED)));
+            Consistency.LINEARIZABLE, new RequestCoalescer<>(() -> send(Consistency.LINEARIZABLE)),
+            Consistency.LEASE, new RequestCoalescer<>(() -> send(Consistency.LEASE)),
+            Consistency.BOUNDED, new RequestCoalescer<>(() -> send(Consistency.BOUNDED)));
     consensus.onLeadershipChange(this::abandonOldLeaders);
   }
 
@@ -62,7 +62,8 @@ final class RemoteReadIndex {
     if (leadership.leader().isEmpty() || leadership.leader().equals(consensus.self())) {
       return CompletableFuture.failedFuture(
           RequestException.unavailable(
-              UnreachablePrimaryError.advice(consensus).orElse("no leader is known to this node")));
+              UnreachablePrimaryAdvice.advice(consensus)
+                  .orElse("no leader is known to this node")));
     }
     var pending = new PendingRequest(leadership.leader(), new CompletableFuture<>());
     inFlight.add(pending);
@@ -88,8 +89,8 @@ final class RemoteReadIndex {
   }
 
   /**
-   * Fails the read index requests that are still waiting for a former leader, so that their
-   * callers retry with the new leader. The former leader may never respond.
+   * Fails the read index requests that are still waiting for a former leader, so that their callers
+   * retry with the new leader. The former leader may never respond.
    */
   private void abandonOldLeaders() {
     String leader = consensus.leadership().leader();
@@ -115,7 +116,7 @@ final class RemoteReadIndex {
                   + consensus.membership().nameOf(leader)
                   + " did not return a read index: "
                   + e.getMessage()
-                  + UnreachablePrimaryError.advice(consensus)
+                  + UnreachablePrimaryAdvice.advice(consensus)
                       .map(advice -> "; " + advice)
                       .orElse(""));
       case null, default ->

@@ -5,7 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
 import io.quorate.engine.StateView;
-import io.quorate.kv.ScanSlice;
+import io.quorate.kv.RangeScanPage;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
@@ -63,8 +63,8 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   }
 
   /**
-   * Returns a hash of the start key, the end key and the cluster ID. Page tokens contain this
-   * hash, so that a token cannot be used for another key range or another cluster.
+   * Returns a hash of the start key, the end key and the cluster ID. Page tokens contain this hash,
+   * so that a token cannot be used for another key range or another cluster.
    */
   long hash() {
     try {
@@ -78,19 +78,19 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     }
   }
 
-  ScanSlice read(StateView view, Bytes from) {
+  RangeScanPage read(StateView view, Bytes from) {
     return read(view, from, limit);
   }
 
-  ScanSlice read(StateView view, Bytes from, int maxRecords) {
+  RangeScanPage read(StateView view, Bytes from, int maxRecords) {
     if (!end.isEmpty() && from.compareTo(end) >= 0) {
-      return new ScanSlice(java.util.List.of(), Bytes.EMPTY);
+      return new RangeScanPage(java.util.List.of(), Bytes.EMPTY);
     }
     int records = maxRecords == 0 ? MAX_PAGE_RECORDS : Math.min(maxRecords, MAX_PAGE_RECORDS);
     return view.scan(from, end, records, pageBytes, keysOnly);
   }
 
-  static ScanPage.Builder page(ScanSlice slice) {
+  static ScanPage.Builder page(RangeScanPage slice) {
     var page = ScanPage.newBuilder();
     slice.records().forEach(record -> page.addKvs(KeyValueCodec.encode(record)));
     return page;

@@ -1,6 +1,6 @@
 package io.quorate.server.request.read;
 
-import io.quorate.kv.ScanSlice;
+import io.quorate.kv.RangeScanPage;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.ReadApi;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class StreamedScan implements ReadApi.PinnedScan {
   private final ScanRange range;
   private final ResponseHeader header;
-  private final CursorTable.@Nullable Pin pin;
+  private final ScanCursorTable.@Nullable Pin pin;
   private final ReadErrorMapper failures;
   private boolean first = true; // true until the first page has been returned
-  private ScanSlice last;
+  private RangeScanPage last;
   private int remaining;
 
   /**
@@ -28,9 +28,9 @@ final class StreamedScan implements ReadApi.PinnedScan {
    */
   StreamedScan(
       ScanRange range,
-      ScanSlice firstPage,
+      RangeScanPage firstPage,
       ResponseHeader header,
-      CursorTable.@Nullable Pin pin,
+      ScanCursorTable.@Nullable Pin pin,
       ReadErrorMapper failures) {
     this.range = range;
     this.header = header;
@@ -63,8 +63,9 @@ final class StreamedScan implements ReadApi.PinnedScan {
     }
   }
 
-  private ScanSlice readNextPage() {
-    CursorTable.Pin pinned = Objects.requireNonNull(pin, "the scan has no more pages after the first");
+  private RangeScanPage readNextPage() {
+    ScanCursorTable.Pin pinned =
+        Objects.requireNonNull(pin, "the scan has no more pages after the first");
     return pinned.read(view -> range.read(view, last.resume(), Math.max(0, remaining)));
   }
 

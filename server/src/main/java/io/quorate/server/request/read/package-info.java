@@ -4,11 +4,11 @@
  * <p>{@code ReadService} first asks {@code ReadBarrier} to turn the requested consistency level
  * into a {@code ReadCondition}: an index that the local state must have applied, and a check that
  * must still pass after the data has been read. The barrier gets the index from {@code
- * ReadIndexResolver}, which uses {@code ReadIndex} on the leader (querying the voters' terms) and
- * {@code RemoteReadIndex} on other nodes (querying the leader). The service then runs the {@code
- * Query} or scan on a snapshot of the local state, rechecks the condition, and adds the response
- * header. If the recheck fails, the read is retried once under a stricter condition. {@code
- * CursorTable} holds the snapshots of paginated scans.
+ * ReadIndexResolver}, which uses {@code LeaderReadIndex} on the leader (querying the voters' terms)
+ * and {@code RemoteReadIndex} on other nodes (querying the leader). The service then runs the
+ * {@code ReadQuery} or scan on a snapshot of the local state, rechecks the condition, and adds the
+ * response header. If the recheck fails, the read is retried once under a stricter condition.
+ * {@code ScanCursorTable} holds the snapshots of paginated scans.
  *
  * <p>Concurrent reads share network round trips, with one round in flight and one queued. A read
  * never joins a round that started before it arrived, because only a later confirmation covers all

@@ -83,7 +83,7 @@ public final class EarlyAckPolicy {
    * Creates a policy.
    *
    * @param enabled returns whether the leader may acknowledge puts before they are committed;
-   * evaluated once per Raft term
+   *     evaluated once per Raft term
    */
   public EarlyAckPolicy(BooleanSupplier enabled, SessionLookup sessions) {
     this.enabled = enabled;
@@ -96,8 +96,7 @@ public final class EarlyAckPolicy {
 
   /**
    * Resets the policy for a new Raft term, and returns whether the leader may acknowledge puts
-   * before they are committed. Called once the leader has applied all log entries of earlier
-   * terms.
+   * before they are committed. Called once the leader has applied all log entries of earlier terms.
    *
    * <p>An entry that was built before this call may still be appended in the new term, and may
    * change client sessions without the policy's knowledge. Puts that use a session are therefore

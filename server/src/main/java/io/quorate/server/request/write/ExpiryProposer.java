@@ -64,8 +64,8 @@ public final class ExpiryProposer implements AutoCloseable {
 
   /**
    * Proposes the cleanup command if {@code isDue} finds something to remove, and returns whether
-   * the command was proposed. Afterward, sleeps for as long as the proposal took, to leave
-   * capacity for client writes.
+   * the command was proposed. Afterward, sleeps for as long as the proposal took, to leave capacity
+   * for client writes.
    */
   private boolean proposeIfDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
     if (!replicator.leadership().ready() || !state.query(isDue).orElse(false)) {

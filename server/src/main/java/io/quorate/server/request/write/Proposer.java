@@ -14,7 +14,7 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -66,8 +66,8 @@ public final class Proposer implements AutoCloseable {
   private static final int POLL_INTERVAL_MS = 5;
 
   /**
-   * The maximum number of uncommitted log entries that the leader may have when it is configured
-   * to acknowledge puts before they are committed.
+   * The maximum number of uncommitted log entries that the leader may have when it is configured to
+   * acknowledge puts before they are committed.
    */
   private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
@@ -144,8 +144,7 @@ public final class Proposer implements AutoCloseable {
   private long readyWaitStartNanos;
 
   /**
-   * A listener that is called on the proposer thread for every log entry that is submitted to
-   * Raft.
+   * A listener that is called on the proposer thread for every log entry that is submitted to Raft.
    */
   public interface EntryListener {
     void submitted(int commands, long bytes);
@@ -193,7 +192,11 @@ public final class Proposer implements AutoCloseable {
 
     private void complete(@Nullable CommittedEntry result, @Nullable Throwable failure) {
       if (result == null) {
-        fail(failure == null ? new IllegalStateException("the proposal completed without a result or an exception") : failure);
+        fail(
+            failure == null
+                ? new IllegalStateException(
+                    "the proposal completed without a result or an exception")
+                : failure);
       } else {
         future.complete(
             new ProposalResult(
@@ -319,7 +322,7 @@ public final class Proposer implements AutoCloseable {
 
   /** Proposes a command that originates on this node. Callbacks on the future must not block. */
   public CompletableFuture<ProposalResult> propose(Command command, Deadline deadline) {
-    Item item = new Item(ProposedCommand.of(command), 64, deadline, Futures.REPLIES);
+    Item item = new Item(ProposedCommand.of(command), 64, deadline, AsyncCalls.REPLIES);
     propose(List.of(item));
     return item.future;
   }
@@ -358,8 +361,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Returns the current time of the clock that timestamps log entries. The value is meaningful
-   * only while this node is the leader.
+   * Returns the current time of the clock that timestamps log entries. The value is meaningful only
+   * while this node is the leader.
    */
   public long clusterTimeMs() {
     return clock.now();
@@ -412,8 +415,8 @@ public final class Proposer implements AutoCloseable {
 
   /**
    * Blocks while this node is a newly elected leader that has not yet applied the first log entry
-   * of its term, and therefore cannot serve writes. Rejecting writes instead would make all
-   * clients retry repeatedly, which would slow down the new leader.
+   * of its term, and therefore cannot serve writes. Rejecting writes instead would make all clients
+   * retry repeatedly, which would slow down the new leader.
    */
   private void awaitLeaderReady() throws InterruptedException {
     while (consensus.isBecomingLeader() && !isOverdue(consensus.leadership().term())) {
@@ -496,7 +499,7 @@ public final class Proposer implements AutoCloseable {
           wakeup.release();
           batch.byExecutor.forEach(
               (replyExecutor, items) ->
-                  Futures.executeOrRun(
+                  AsyncCalls.executeOrRun(
                       replyExecutor, () -> items.forEach(item -> item.complete(result, failure))));
         });
   }
@@ -626,7 +629,7 @@ public final class Proposer implements AutoCloseable {
         .collect(Collectors.groupingBy(item -> item.replyExecutor))
         .forEach(
             (replyExecutor, group) ->
-                Futures.executeOrRun(replyExecutor, () -> group.forEach(action)));
+                AsyncCalls.executeOrRun(replyExecutor, () -> group.forEach(action)));
   }
 
   @Override

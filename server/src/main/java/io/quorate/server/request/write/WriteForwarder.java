@@ -20,7 +20,7 @@ import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.transport.peer.PeerConnectionException;
 import io.quorate.server.transport.peer.PeerTransport;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -52,8 +52,8 @@ public final class WriteForwarder implements WriteApi {
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   /**
-   * How long to wait beyond a forwarded write's deadline before reporting a timeout. The delay
-   * lets the connection to the leader report first whether the write was sent at all.
+   * How long to wait beyond a forwarded write's deadline before reporting a timeout. The delay lets
+   * the connection to the leader report first whether the write was sent at all.
    */
   private static final Duration TIMEOUT_GRACE = Duration.ofMillis(30);
 
@@ -71,7 +71,7 @@ public final class WriteForwarder implements WriteApi {
    * Creates a forwarder.
    *
    * @param unreachablePrimary supplies the error message that tells clients what to do while this
-   * replica cannot reach its primary
+   *     replica cannot reach its primary
    */
   public WriteForwarder(
       Consensus consensus,
@@ -220,7 +220,7 @@ public final class WriteForwarder implements WriteApi {
       NodeThreads.whenDone(
           transport.request(leader, PeerFrame.newBuilder().setForward(forward).build(), last),
           (response, failure) ->
-              Futures.executeOrRun(
+              AsyncCalls.executeOrRun(
                   replyExecutor, () -> handleResponse(leader, sent, response, failure)));
     }
   }
@@ -336,8 +336,8 @@ public final class WriteForwarder implements WriteApi {
     }
 
     /**
-     * Returns whether the write must be forwarded in a message of its own. The leader responds to
-     * a message only when all writes in it have completed, so a write that may be slow or have a
+     * Returns whether the write must be forwarded in a message of its own. The leader responds to a
+     * message only when all writes in it have completed, so a write that may be slow or have a
      * large result is not batched with others.
      */
     boolean needsOwnFrame() {

@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 public final class WriteService implements WriteApi {
   private final Consensus consensus;
   private final Proposer proposer;
-  private final WriteConcerns concerns;
+  private final WriteConcernWaiter concerns;
   private final WriteApi forwarder;
   private final WriteValidator validator;
   private final WriteReplies replies;
@@ -45,7 +45,7 @@ public final class WriteService implements WriteApi {
   public WriteService(
       Consensus consensus,
       Proposer proposer,
-      WriteConcerns concerns,
+      WriteConcernWaiter concerns,
       WriteApi forwarder,
       WriteValidator validator,
       WriteReplies replies,
@@ -66,15 +66,15 @@ public final class WriteService implements WriteApi {
    *
    * @param forwarder the handler for writes while this node is not the leader
    * @param memberVersionsKnown supplies a future that completes once the leader knows which log
-   * entry format each member supports. Opening a client session waits for this future, because
-   * older Quorate releases assign session IDs differently
+   *     entry format each member supports. Opening a client session waits for this future, because
+   *     older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
-   * per batch of writes
+   *     per batch of writes
    */
   public WriteService(
       Consensus consensus,
       Proposer proposer,
-      WriteConcerns concerns,
+      WriteConcernWaiter concerns,
       WriteApi forwarder,
       WriteValidator validator,
       WriteReplies replies,
@@ -101,10 +101,10 @@ public final class WriteService implements WriteApi {
     Optional<WriteRejection> currentRejection = rejection.get();
     for (WriteRequest write : writes) {
       try {
-        ProposedCommand proposed = IdGenerator.assignId(validator.decode(write));
+        ProposedCommand proposed = SessionAndLeaseIdGenerator.assignId(validator.decode(write));
         if (currentRejection.isPresent()
             && (!currentRejection.get().growthOnly()
-                || DiskUsageClassifier.needsSpace(write.getOperation()))) {
+                || DiskGrowthClassifier.needsSpace(write.getOperation()))) {
           throw RequestException.of(
               currentRejection.get().code(), Outcome.NOT_APPLIED, currentRejection.get().reason());
         }
@@ -114,7 +114,7 @@ public final class WriteService implements WriteApi {
         var item =
             new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, replyExecutor);
         item.acceptsTentative =
-            write.getAcceptTentative() && WriteConcerns.requiresOnlyLeader(write);
+            write.getAcceptTentative() && WriteConcernWaiter.requiresOnlyLeader(write);
         if (dependsOnVersion(proposed.command()) && !memberVersionsKnown.get().isDone()) {
           NodeThreads.watch(
               memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
@@ -146,7 +146,7 @@ public final class WriteService implements WriteApi {
       Proposer.ProposalResult proposal, Concern requested, Deadline deadline) {
     if (proposal.isTentative()) {
       return CompletableFuture.completedFuture(
-          replies.of(proposal, WriteConcerns.LOCAL, concerns.leaderOnly()));
+          replies.of(proposal, WriteConcernWaiter.LOCAL, concerns.leaderOnly()));
     }
     AppliedCommand applied = proposal.applied();
     Concern concern = applied.result().isRejection() ? concerns.defaultConcern() : requested;

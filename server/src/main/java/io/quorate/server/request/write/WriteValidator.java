@@ -19,7 +19,7 @@ import java.util.List;
  * Decodes write requests and rejects those that are invalid or too large.
  *
  * @param valueBytes the maximum size of a value that this node accepts, in bytes; it must not
- * exceed the largest value that a log entry can hold
+ *     exceed the largest value that a log entry can hold
  */
 public record WriteValidator(int valueBytes) {
   /**

@@ -69,7 +69,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private final DirectoryLock lock;
 
   @GuardedBy("this")
-  private NodeRecord record;
+  private NodeIdentityRecord record;
 
   /** The reason why the cluster removed this node, or null if it is not known to be removed. */
   private volatile @Nullable String removalReason;
@@ -80,7 +80,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    */
   private final @Nullable String openedInEpoch;
 
-  private DataDirectory(Path root, DirectoryLock lock, NodeRecord record) {
+  private DataDirectory(Path root, DirectoryLock lock, NodeIdentityRecord record) {
     this.root = root;
     this.lock = lock;
     this.record = record;
@@ -113,14 +113,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  private static NodeRecord loadOrCreateIdentity(Path root, String cluster, String name)
+  private static NodeIdentityRecord loadOrCreateIdentity(Path root, String cluster, String name)
       throws IOException {
     Path file = root.resolve("node.json");
     if (!Files.exists(file)) {
       rejectOrphanedData(root);
       return create(root, cluster, name, null);
     }
-    NodeRecord stored = NodeRecord.parse(Files.readAllBytes(file), file);
+    NodeIdentityRecord stored = NodeIdentityRecord.parse(Files.readAllBytes(file), file);
     rejectMismatch(root, "cluster", "cluster", stored.cluster(), cluster);
     rejectMismatch(root, "node", "node.name", stored.name(), name);
     stored = upgradeLayout(root, restorePreviousIdentity(root, stored));
@@ -145,7 +145,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * as damaged. That log may be the only remaining copy of some writes. Does nothing if the node
    * has already joined a cluster under its new ID.
    */
-  private static NodeRecord restorePreviousIdentity(Path root, NodeRecord stored)
+  private static NodeIdentityRecord restorePreviousIdentity(Path root, NodeIdentityRecord stored)
       throws IOException {
     if (stored.formed() != null || stored.previous() == null) {
       return stored;
@@ -155,7 +155,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     if (!Files.exists(file)) {
       return stored;
     }
-    NodeRecord previous = NodeRecord.parse(Files.readAllBytes(file), file);
+    NodeIdentityRecord previous = NodeIdentityRecord.parse(Files.readAllBytes(file), file);
     GroupSpec group = previous.formed();
     if (group == null) {
       return stored;
@@ -175,8 +175,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /** Upgrades {@code node.json} and the directory layout to the current format. */
-  private static NodeRecord upgradeLayout(Path root, NodeRecord stored) throws IOException {
-    NodeRecord record = stored.withFormat(NodeRecord.FORMAT);
+  private static NodeIdentityRecord upgradeLayout(Path root, NodeIdentityRecord stored)
+      throws IOException {
+    NodeIdentityRecord record = stored.withFormat(NodeIdentityRecord.FORMAT);
     if (!record.equals(stored)) {
       DurableFiles.replace(root.resolve("node.json"), record.toJson());
     }
@@ -187,9 +188,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return record;
   }
 
-  private static NodeRecord create(
+  private static NodeIdentityRecord create(
       Path root, String cluster, String name, @Nullable String previous) throws IOException {
-    NodeRecord created = NodeRecord.create(cluster, name, previous);
+    NodeIdentityRecord created = NodeIdentityRecord.create(cluster, name, previous);
     DurableFiles.replace(root.resolve("node.json"), created.toJson());
     LOG.info(
         "New identity {} for node {} of cluster {} in {}", created.nodeId(), name, cluster, root);
@@ -210,7 +211,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
                 + part
                 + "/ but no node.json: the owner of this data is unknown;"
                 + " restore node.json"
-                + NodeRecord.REJOIN_ADVICE);
+                + NodeIdentityRecord.REJOIN_ADVICE);
       }
     }
   }
@@ -233,7 +234,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
-  private static Optional<String> identityLossReason(Path root, NodeRecord record)
+  private static Optional<String> identityLossReason(Path root, NodeIdentityRecord record)
       throws IOException {
     GroupSpec entered = record.formed();
     if (entered == null) {
@@ -360,7 +361,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * restart.
    *
    * @return the reason, followed by instructions for clearing the halt. The instructions are
-   * omitted if the halt could not be recorded or the node was permanently removed from its cluster
+   *     omitted if the halt could not be recorded or the node was permanently removed from its
+   *     cluster
    */
   public String markHalted(String reason) {
     if (removalReason != null) {
@@ -456,8 +458,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Durably records a Paxos-style promise for the promotion of a new primary. From now on, the
-   * node must reject promotions with lower ballots.
+   * Durably records a Paxos-style promise for the promotion of a new primary. From now on, the node
+   * must reject promotions with lower ballots.
    */
   public synchronized void promise(Ballot ballot) {
     write(record.withPromised(ballot));
@@ -475,7 +477,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void write(NodeRecord next) {
+  private void write(NodeIdentityRecord next) {
     try {
       DurableFiles.replace(root.resolve("node.json"), next.toJson());
       record = next;
@@ -492,7 +494,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return formerGroup(root, record);
   }
 
-  private static Optional<GroupSpec> formerGroup(Path root, NodeRecord record) {
+  private static Optional<GroupSpec> formerGroup(Path root, NodeIdentityRecord record) {
     GroupSpec entered = record.formed();
     return Optional.ofNullable(record.former())
         .filter(
@@ -503,8 +505,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   /**
    * Returns whether the Raft log still has to be migrated to the given epoch (the tenure of a new
-   * primary). The migration updates the term in {@code raft-meta} last, so an older term means
-   * that it has not finished.
+   * primary). The migration updates the term in {@code raft-meta} last, so an older term means that
+   * it has not finished.
    */
   private static boolean logPrecedesEpoch(GroupSpec epoch, GroupDirectory directory) {
     Properties vote = new Properties();

@@ -20,10 +20,10 @@ public final class DataDirectoryBuilder implements AutoCloseable {
 
   private final Path root;
   private final DirectoryLock lock;
-  private final NodeRecord record;
+  private final NodeIdentityRecord record;
   private boolean committed;
 
-  private DataDirectoryBuilder(Path root, DirectoryLock lock, NodeRecord record) {
+  private DataDirectoryBuilder(Path root, DirectoryLock lock, NodeIdentityRecord record) {
     this.root = root;
     this.lock = lock;
     this.record = record;
@@ -42,7 +42,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
     DirectoryLock lock = DirectoryLock.acquire(root);
     try {
       requireEmpty(root);
-      return new DataDirectoryBuilder(root, lock, NodeRecord.create(cluster, name, null));
+      return new DataDirectoryBuilder(root, lock, NodeIdentityRecord.create(cluster, name, null));
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
@@ -66,9 +66,9 @@ public final class DataDirectoryBuilder implements AutoCloseable {
                     String.join(", ", found),
                     found.equals(List.of("groups"))
                         ? "this looks like the remains of an interrupted restore; if so, move it"
-                              + " aside and restore again"
+                            + " aside and restore again"
                         : "specify another directory, and keep this one until you are sure that it"
-                              + " is not needed"));
+                            + " is not needed"));
       }
     }
   }

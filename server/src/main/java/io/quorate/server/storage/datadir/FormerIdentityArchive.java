@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the {@code old-ID/} directories, where a node's data is moved when the node gets a new
- * ID after losing its Raft log. The newest directory is kept for inspection, and the others are
+ * Manages the {@code old-ID/} directories, where a node's data is moved when the node gets a new ID
+ * after losing its Raft log. The newest directory is kept for inspection, and the others are
  * deleted to save disk space.
  */
 final class FormerIdentityArchive {

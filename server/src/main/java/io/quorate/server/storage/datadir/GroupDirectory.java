@@ -25,16 +25,15 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Returns the file that records the log index of the last snapshot installed from another
-   * member.
+   * Returns the file that records the log index of the last snapshot installed from another member.
    */
   public Path installedCheckpoint() {
     return root.resolve("installed-checkpoint");
   }
 
   /**
-   * Records that a snapshot with the given log index was installed. Afterward, an empty Raft log
-   * is considered valid only if the applied index equals this index.
+   * Records that a snapshot with the given log index was installed. Afterward, an empty Raft log is
+   * considered valid only if the applied index equals this index.
    */
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
@@ -42,12 +41,12 @@ public record GroupDirectory(Path root) {
   }
 
   /**
-   * Returns whether this node is a witness, which stores the Raft log but no user data. The role
-   * is fixed at first startup, so that a witness's empty database is never mistaken for a complete
+   * Returns whether this node is a witness, which stores the Raft log but no user data. The role is
+   * fixed at first startup, so that a witness's empty database is never mistaken for a complete
    * copy.
    *
    * @param configuredAsWitness whether the node is configured as a witness; used only if the
-   * directory has no data or log yet
+   *     directory has no data or log yet
    */
   public boolean isWitness(boolean configuredAsWitness) throws IOException {
     Path marker = root.resolve("witness");

@@ -35,8 +35,8 @@ public interface NodeIdentity {
   void recordInitialMembers(List<String> members);
 
   /**
-   * Returns the reason why this node was permanently removed from its cluster, or empty if the
-   * node is not known to have been removed.
+   * Returns the reason why this node was permanently removed from its cluster, or empty if the node
+   * is not known to have been removed.
    */
   Optional<String> removalReason();
 
@@ -48,7 +48,7 @@ public interface NodeIdentity {
    * one group in its lifetime.
    *
    * @throws java.io.UncheckedIOException if the write fails; the node must then stop, because the
-   * state on disk is unknown
+   *     state on disk is unknown
    */
   void enter(GroupSpec group);
 }

@@ -105,8 +105,8 @@ public final class DiskSpaceMonitor implements AutoCloseable {
 
   /**
    * Returns whether there is enough free space to retry an operation that failed with "no space
-   * left on device". This is true if the disk is no longer {@code FULL}, or if deleting the
-   * ballast file (reserved space) has left enough room.
+   * left on device". This is true if the disk is no longer {@code FULL}, or if deleting the ballast
+   * file (reserved space) has left enough room.
    */
   public boolean hasReserve() {
     return space != DiskSpace.FULL

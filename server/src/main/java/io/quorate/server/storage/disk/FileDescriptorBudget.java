@@ -126,8 +126,8 @@ public final class FileDescriptorBudget {
 
   /**
    * Decides whether a connection must be closed to keep enough file descriptors free. Returns the
-   * action that closes either the new connection or an idle one, or empty if enough descriptors
-   * are free.
+   * action that closes either the new connection or an idle one, or empty if enough descriptors are
+   * free.
    */
   private synchronized Optional<Runnable> admit(Caller caller, Runnable close) {
     long now = nanoTime.getAsLong();

@@ -92,9 +92,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   IndexPosition position;
 
   /**
-   * The value of {@code StateAccess.generation()} for the indexed data, or -1 before the first
-   * call to {@link #attach}. That counter increases whenever a snapshot from another node replaces
-   * this node's data.
+   * The value of {@code StateAccess.generation()} for the indexed data, or -1 before the first call
+   * to {@link #attach}. That counter increases whenever a snapshot from another node replaces this
+   * node's data.
    */
   private long generation = -1;
 
@@ -176,8 +176,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   abstract List<Bytes> keys(StateView view, @Nullable Bytes after, int limit);
 
   /**
-   * Updates the index entry of a key to match the data in the given view, and records any change
-   * in {@link #unrefreshedKeys}.
+   * Updates the index entry of a key to match the data in the given view, and records any change in
+   * {@link #unrefreshedKeys}.
    */
   abstract void reindex(StateView view, Bytes key) throws IOException;
 
@@ -392,8 +392,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Runs one batch of a full reindexing pass. Reindexes the next keys in the database, and also
-   * the indexed keys in the same range, which may have been deleted.
+   * Runs one batch of a full reindexing pass. Reindexes the next keys in the database, and also the
+   * indexed keys in the same range, which may have been deleted.
    */
   private void continueSweep(StateView view) throws IOException {
     List<Bytes> next = keys(view, lastSweptKey, BATCH_SIZE);
@@ -494,8 +494,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Returns a key's binary doc value for the given field from the current Lucene reader, or null
-   * if the key has no such value.
+   * Returns a key's binary doc value for the given field from the current Lucene reader, or null if
+   * the key has no such value.
    */
   final @Nullable BytesRef docValue(Bytes key, String field) throws IOException {
     Location location = find(key);

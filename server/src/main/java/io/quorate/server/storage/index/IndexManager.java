@@ -212,9 +212,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     if ((current.equals(indexedVersion) && !isDamaged) || (indexes.isEmpty() && !shouldReconcile)) {
       return;
     }
-    if (kind.isLowPriority
-        && !isPriorityLowered
-        && !indexes.isEmpty()) {
+    if (kind.isLowPriority && !isPriorityLowered && !indexes.isEmpty()) {
       worker.execute(ThreadPriority::lower);
       isPriorityLowered = true;
     }

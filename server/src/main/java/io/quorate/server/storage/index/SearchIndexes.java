@@ -35,8 +35,8 @@ public final class SearchIndexes implements AutoCloseable {
   private static final int MAX_UNREAD_CHANGES = 10_000;
 
   /**
-   * The minimum number of documents for which a full-text index is built. It is 1 because
-   * searching without an index would have to analyze the text every time, which is slow.
+   * The minimum number of documents for which a full-text index is built. It is 1 because searching
+   * without an index would have to analyze the text every time, which is slow.
    */
   private static final int MIN_TEXT_DOCUMENTS = 1;
 
@@ -77,7 +77,7 @@ public final class SearchIndexes implements AutoCloseable {
    * Returns the indexes for searching the node's data.
    *
    * @param generation the value of {@link StateAccess#generation}, which increases whenever a full
-   * sync replaces the data
+   *     sync replaces the data
    */
   public SearchIndex of(long generation) {
     return new SearchIndex() {

@@ -246,8 +246,8 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Fails all futures that are waiting for a log index, because the node is stopping and will
-   * apply no more entries.
+   * Fails all futures that are waiting for a log index, because the node is stopping and will apply
+   * no more entries.
    */
   public void stop() {
     failWaiters(RequestException.unavailable("the node is stopping"));

@@ -25,8 +25,8 @@ public final class StateFlusher implements AutoCloseable {
    * Starts the flusher thread.
    *
    * @param spareBytes the supplier of the remaining free bytes if the disk is full, or -1
-   * otherwise. On a full disk, the flusher uses this space for compactions that remove deleted
-   * data
+   *     otherwise. On a full disk, the flusher uses this space for compactions that remove deleted
+   *     data
    */
   public StateFlusher(
       LocalState state, long flushBytes, Duration interval, LongSupplier spareBytes) {

@@ -31,7 +31,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationConfigurator;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -50,11 +50,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * group is not running.
    *
    * @param configurator the handler that saves replication settings given as JSON; throws
-   * ConfigException if they are invalid
-   * @param promotions the handler for requests to promote a replica or change the replication
-   * mode; may block
+   *     ConfigException if they are invalid
+   * @param promotions the handler for requests to promote a replica or change the replication mode;
+   *     may block
    * @param rollbacks the handler for requests about writes that were rolled back after a failover;
-   * may block
+   *     may block
    * @param resyncs the handler for requests to resynchronize this node's data; may block briefly
    */
   public record NodeHandlers(
@@ -67,9 +67,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * Creates the service.
    *
    * @param clusterApi supplies the cluster administration API; throws RequestException while this
-   * node's Raft group is not running
+   *     node's Raft group is not running
    */
-  public ClusterService(Supplier<ClusterApi> clusterApi, NodeHandlers node, StatusMapper errors) {
+  public ClusterService(
+      Supplier<ClusterApi> clusterApi, NodeHandlers node, GrpcErrorMapper errors) {
     this.clusterApi = clusterApi;
     this.node = node;
     this.replies = new UnaryReplies(errors);

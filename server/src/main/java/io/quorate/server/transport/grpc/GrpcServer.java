@@ -13,8 +13,8 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
-import io.quorate.server.transport.rpc.GroupHeader;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -45,7 +45,7 @@ public final class GrpcServer {
   private final int port;
   private final Server server;
   private final ServiceRegistry registry;
-  private final GroupHeader groupHeader;
+  private final GroupIdentityInterceptor groupHeader;
 
   /**
    * Runs service methods that may block. Uses platform threads because reads from a cold disk can
@@ -63,7 +63,7 @@ public final class GrpcServer {
    * @param port the port to listen on; 0 picks a free port, for tests
    * @param messageBytes the maximum size of a client message, in bytes
    */
-  public GrpcServer(String host, int port, int messageBytes, StatusMapper errors) {
+  public GrpcServer(String host, int port, int messageBytes, GrpcErrorMapper errors) {
     this(host, port, messageBytes, errors, () -> "this node is starting");
   }
 
@@ -75,12 +75,12 @@ public final class GrpcServer {
       String host,
       int port,
       int messageBytes,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       Supplier<String> unavailableReason) {
     this.host = host;
     this.port = port;
     this.registry = new ServiceRegistry(errors, unavailableReason);
-    this.groupHeader = new GroupHeader(errors);
+    this.groupHeader = new GroupIdentityInterceptor(errors);
     this.server =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(new ConnectionLimiter(FileDescriptorBudget.ofThisProcess()))

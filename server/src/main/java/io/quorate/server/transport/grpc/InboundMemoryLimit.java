@@ -6,7 +6,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.function.Consumer;
 
 /**
@@ -17,8 +17,8 @@ import java.util.function.Consumer;
  * <p>There is one instance per call, used on the call's event loop.
  */
 final class InboundMemoryLimit extends ServerStreamTracer {
-  private static final RequestMemory BUFFERS =
-      new RequestMemory(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
+  private static final RequestMemoryLimiter BUFFERS =
+      new RequestMemoryLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
 
   /** A tracer factory that applies the memory limit to every call of the key-value service. */
@@ -32,7 +32,7 @@ final class InboundMemoryLimit extends ServerStreamTracer {
         }
       };
 
-  private final RequestMemory.Reservation buffered = BUFFERS.open();
+  private final RequestMemoryLimiter.Reservation buffered = BUFFERS.open();
   private Consumer<RequestException> abort = reason -> {};
   private boolean closed;
 

@@ -21,11 +21,11 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -43,13 +43,14 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   private final WriteApi writes;
   private final ReadApi reads;
   private final TopologySource topology;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
 
   private final Duration scanIdleTimeout;
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  public KvService(WriteApi writes, ReadApi reads, TopologySource topology, StatusMapper errors) {
+  public KvService(
+      WriteApi writes, ReadApi reads, TopologySource topology, GrpcErrorMapper errors) {
     this(writes, reads, topology, errors, SCAN_IDLE_TIMEOUT);
   }
 
@@ -57,7 +58,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
       WriteApi writes,
       ReadApi reads,
       TopologySource topology,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       Duration scanIdleTimeout) {
     this.writes = writes;
     this.reads = reads;
@@ -105,7 +106,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     KvStream stream =
         new KvStream(
             (ServerCallStreamObserver<ServerFrame>) frames,
-            Futures.eventLoop(),
+            AsyncCalls.eventLoop(),
             caller(),
             writes,
             reads,
@@ -125,7 +126,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     var request =
         RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
     RequestContext context = requestContext(request.getTimeoutMs(), exchange.memory());
-    exchange.reply(writes.writeAll(List.of(request), context, Futures.eventLoop()).getFirst());
+    exchange.reply(writes.writeAll(List.of(request), context, AsyncCalls.eventLoop()).getFirst());
   }
 
   private void read(ByteString encoded, SingleRequestCall<ReadReply> exchange) {
@@ -146,7 +147,8 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   /**
    * Creates the request context, using the earlier of the request's timeout and the gRPC deadline.
    */
-  private static RequestContext requestContext(int timeoutMs, RequestMemory.Reservation memory) {
+  private static RequestContext requestContext(
+      int timeoutMs, RequestMemoryLimiter.Reservation memory) {
     Deadline requested = Deadline.ofRequest(timeoutMs);
     io.grpc.Deadline grpcDeadline = Context.current().getDeadline();
     long remainingNanos =

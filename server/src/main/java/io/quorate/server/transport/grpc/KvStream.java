@@ -19,11 +19,11 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -73,8 +73,8 @@ final class KvStream implements StreamObserver<ByteString> {
 
   /**
    * The estimated size of the reply to a write that returns stored values. The estimate counts
-   * toward the stream's backpressure limit before the write runs, because a reply cannot be
-   * dropped once the write has taken effect.
+   * toward the stream's backpressure limit before the write runs, because a reply cannot be dropped
+   * once the write has taken effect.
    */
   static final int RETURNED_VALUES_ESTIMATE_BYTES = 32 << 10;
 
@@ -95,26 +95,27 @@ final class KvStream implements StreamObserver<ByteString> {
    * A reply that waits to be sent. It keeps its request's memory reservation until it is handed to
    * the transport.
    */
-  private record QueuedReply(Reply reply, int size, RequestMemory.Reservation memory) {}
+  private record QueuedReply(Reply reply, int size, RequestMemoryLimiter.Reservation memory) {}
 
   /** A decoded request and the memory that is reserved for it until its reply is sent. */
-  private record Admitted(Request request, RequestMemory.Reservation memory) {}
+  private record Admitted(Request request, RequestMemoryLimiter.Reservation memory) {}
 
   private final ServerCallStreamObserver<ServerFrame> frames;
   private final Caller caller;
   private final WriteApi writes;
   private final ReadApi reads;
   private final TopologySource topology;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
   private final Consumer<KvStream> onClose;
   private final Executor loop;
-  private final SerialTask task;
+  private final CoalescingSerialTask task;
 
   /**
    * The memory that is reserved for two buffers: the request message that is being processed, and
    * the last reply message, until gRPC has sent it.
    */
-  private final RequestMemory.Reservation buffers = RequestMemory.ofThisProcess().open();
+  private final RequestMemoryLimiter.Reservation buffers =
+      RequestMemoryLimiter.ofThisProcess().open();
 
   private final Queue<QueuedReply> replyQueue = new ConcurrentLinkedQueue<>();
   private final AtomicLong unreadBytes = new AtomicLong();
@@ -124,8 +125,8 @@ final class KvStream implements StreamObserver<ByteString> {
   private final AtomicInteger expectedReadBytes = new AtomicInteger(INITIAL_READ_ESTIMATE_BYTES);
 
   /**
-   * The message from the client that is waiting to be processed by {@code step()}, or null if
-   * there is none.
+   * The message from the client that is waiting to be processed by {@code step()}, or null if there
+   * is none.
    */
   private volatile @Nullable ByteString receivedFrame;
 
@@ -159,14 +160,14 @@ final class KvStream implements StreamObserver<ByteString> {
       WriteApi writes,
       ReadApi reads,
       TopologySource topology,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       Consumer<KvStream> onClose) {
     this.frames = frames;
     this.writes = writes;
     this.reads = reads;
     this.loop = loop;
     this.caller = caller;
-    this.task = new SerialTask(loop, this::step);
+    this.task = new CoalescingSerialTask(loop, this::step);
     this.topology = topology;
     this.errors = errors;
     this.onClose = onClose;
@@ -296,7 +297,7 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   private void admit(ByteString encoded) {
-    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
     try {
       if (draining) {
         throw RequestException.unavailable("this node is shutting down");
@@ -378,8 +379,8 @@ final class KvStream implements StreamObserver<ByteString> {
       }
       pendingGets.add(admitted);
     } else {
-      Futures.whenDone(
-          Futures.call(
+      AsyncCalls.whenDone(
+          AsyncCalls.call(
               () ->
                   reads.read(
                       request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
@@ -409,15 +410,16 @@ final class KvStream implements StreamObserver<ByteString> {
     List<WriteRequest> requests =
         batch.stream().map(admitted -> admitted.request().getWrite()).toList();
     var replies =
-        Futures.callAll(
+        AsyncCalls.callAll(
             requests.size(),
             () ->
-                writes.writeAll(requests, requestContext(batch, RequestMemory.unlimited()), loop));
+                writes.writeAll(
+                    requests, requestContext(batch, RequestMemoryLimiter.unlimited()), loop));
     for (int i = 0; i < replies.size(); i++) {
       long id = batch.get(i).request().getId();
       boolean returning = returnsValues(batch.get(i).request());
-      RequestMemory.Reservation memory = batch.get(i).memory();
-      Futures.whenDone(
+      RequestMemoryLimiter.Reservation memory = batch.get(i).memory();
+      AsyncCalls.whenDone(
           replies.get(i),
           (reply, failure) -> {
             if (returning) {
@@ -438,15 +440,15 @@ final class KvStream implements StreamObserver<ByteString> {
         batch.stream().map(admitted -> admitted.request().getRead()).toList();
     // Use a temporary memory reservation for all values of the batch while they are being read.
     // Afterward, each value counts toward the reservation of its own request.
-    RequestMemory.Reservation values = RequestMemory.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation values = RequestMemoryLimiter.ofThisProcess().open();
     var replies =
-        Futures.callAll(
+        AsyncCalls.callAll(
             requests.size(), () -> reads.readAll(requests, requestContext(batch, values), loop));
     for (int i = 0; i < replies.size(); i++) {
       Admitted get = batch.get(i);
-      Futures.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
+      AsyncCalls.whenDone(replies.get(i), (reply, failure) -> finishRead(get, reply, failure));
     }
-    Futures.whenDone(
+    AsyncCalls.whenDone(
         CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)),
         (_, _) -> values.close());
   }
@@ -455,7 +457,8 @@ final class KvStream implements StreamObserver<ByteString> {
    * Creates the context for a batch, using the latest deadline of its requests. Clients enforce the
    * shorter deadlines themselves.
    */
-  private RequestContext requestContext(List<Admitted> batch, RequestMemory.Reservation memory) {
+  private RequestContext requestContext(
+      List<Admitted> batch, RequestMemoryLimiter.Reservation memory) {
     Deadline latest = deadline(batch.getFirst().request());
     for (Admitted admitted : batch) {
       latest = latest.orLater(deadline(admitted.request()));
@@ -479,7 +482,7 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   /** Queues the reply and removes its request from the in-flight count. Thread-safe. */
-  private void finish(Reply reply, RequestMemory.Reservation memory) {
+  private void finish(Reply reply, RequestMemoryLimiter.Reservation memory) {
     // Queue the reply before decrementing inFlight, so that a count of 0 means that all replies are
     // queued.
     enqueueReply(reply, memory);
@@ -487,7 +490,7 @@ final class KvStream implements StreamObserver<ByteString> {
     task.signal();
   }
 
-  private void enqueueReply(Reply reply, RequestMemory.Reservation memory) {
+  private void enqueueReply(Reply reply, RequestMemoryLimiter.Reservation memory) {
     QueuedReply queued = new QueuedReply(reply, reply.getSerializedSize(), memory);
     memory.resize(reply.hasRead() ? Math.max(memory.bytes(), queued.size()) : queued.size());
     unreadBytes.addAndGet(queued.size());

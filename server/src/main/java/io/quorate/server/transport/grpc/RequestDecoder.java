@@ -11,7 +11,7 @@ import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Request;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class RequestDecoder {
   /**
    * The maximum number of Java objects that decoding one request may create. Valid requests stay
-   * below this limit, because the number of metadata values is limited and each value needs at
-   * most four objects.
+   * below this limit, because the number of metadata values is limited and each value needs at most
+   * four objects.
    */
   private static final int MAX_OBJECTS = 500_000;
 
@@ -61,7 +61,7 @@ final class RequestDecoder {
    */
   @SuppressWarnings("unchecked") // the parser of a message returns messages of the same type
   static <T extends Message> T decode(
-      ByteString encoded, T type, RequestMemory.Reservation memory) {
+      ByteString encoded, T type, RequestMemoryLimiter.Reservation memory) {
     try {
       long objects =
           DecodedSizeEstimator.objects(type.getDescriptorForType(), encoded.newCodedInput());

@@ -6,8 +6,8 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.server.api.ReadApi.PinnedScan;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one {@code Kv.Scan} call. A page is read only when the transport is ready for more data,
  * so a slow client holds just one page and one snapshot. The snapshot is released if the client
- * stops reading. Pages are read on the {@link Futures#SCANS} pool.
+ * stops reading. Pages are read on the {@link AsyncCalls#SCANS} pool.
  */
 final class ScanStream {
   private final ServerCallStreamObserver<ScanPage> pages;
   private final SingleRequestCall<ScanPage> exchange;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
   private final Duration idleTimeout;
-  private final SerialTask task = new SerialTask(Futures.SCANS, this::step);
+  private final CoalescingSerialTask task = new CoalescingSerialTask(AsyncCalls.SCANS, this::step);
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private volatile @Nullable PinnedScan scan;
   private volatile @Nullable Throwable failure;
@@ -33,7 +33,7 @@ final class ScanStream {
   // Whether the scan's snapshot has been released. Accessed only from step().
   private boolean unpinned;
 
-  ScanStream(SingleRequestCall<ScanPage> exchange, StatusMapper errors, Duration idleTimeout) {
+  ScanStream(SingleRequestCall<ScanPage> exchange, GrpcErrorMapper errors, Duration idleTimeout) {
     this.exchange = exchange;
     this.pages = exchange.stream(task::signal, this::cancel);
     this.errors = errors;
@@ -46,8 +46,8 @@ final class ScanStream {
   }
 
   void start(Supplier<CompletableFuture<PinnedScan>> open) {
-    Futures.whenDone(
-        Futures.callOn(Futures.VIRTUAL_THREADS, open),
+    AsyncCalls.whenDone(
+        AsyncCalls.callOn(AsyncCalls.VIRTUAL_THREADS, open),
         (pinned, cause) -> {
           // The request needs no further memory, because later pages of the scan reuse the
           // reservation for the first page.
@@ -104,7 +104,7 @@ final class ScanStream {
    */
   private void scheduleIdleCheck() {
     long remaining = idleTimeout.toNanos() - (System.nanoTime() - lastProgressAt);
-    Futures.whenDone(
+    AsyncCalls.whenDone(
         closed.copy().completeOnTimeout(false, Math.max(1, remaining), TimeUnit.NANOSECONDS),
         (_, _) -> {
           if (!closed.isDone()) {

@@ -12,8 +12,8 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.GroupHeader;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,9 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A registry to which gRPC services can be added while the server is running. The server must
- * start before all services exist, because nodes exchange their identities over gRPC during
- * startup.
+ * A registry to which gRPC services can be added while the server is running. The server must start
+ * before all services exist, because nodes exchange their identities over gRPC during startup.
  *
  * <p>A call to a Quorate service that is not registered yet fails with UNAVAILABLE and an
  * explanation. Clients retry UNAVAILABLE, whereas they would give up on gRPC's default of
@@ -43,7 +42,7 @@ final class ServiceRegistry extends HandlerRegistry {
    *
    * @param unavailableReason the supplier of the error message for calls to an unavailable service
    */
-  ServiceRegistry(StatusMapper errors, Supplier<String> unavailableReason) {
+  ServiceRegistry(GrpcErrorMapper errors, Supplier<String> unavailableReason) {
     this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
@@ -109,13 +108,13 @@ final class ServiceRegistry extends HandlerRegistry {
   }
 
   private static <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(
-      MethodDescriptor<Q, R> method, StatusMapper errors, Supplier<String> unavailableReason) {
+      MethodDescriptor<Q, R> method, GrpcErrorMapper errors, Supplier<String> unavailableReason) {
     return ServerMethodDefinition.create(
         method,
         new ServerCallHandler<>() {
           @Override
           public ServerCall.Listener<Q> startCall(ServerCall<Q, R> call, Metadata headers) {
-            return GroupHeader.reject(
+            return GroupIdentityInterceptor.reject(
                 call, errors, RequestException.unavailable(unavailableReason.get()));
           }
         });

@@ -5,10 +5,10 @@ import com.google.protobuf.Message;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -21,9 +21,10 @@ import java.util.function.BiConsumer;
  */
 final class SingleRequestCall<R extends Message> implements StreamObserver<ByteString> {
   private final ServerCallStreamObserver<R> replies;
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
   private final BiConsumer<ByteString, SingleRequestCall<R>> handler;
-  private final RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+  private final RequestMemoryLimiter.Reservation memory =
+      RequestMemoryLimiter.ofThisProcess().open();
   private final CompletableFuture<Void> callClosed = new CompletableFuture<>();
   private volatile Runnable onReady = () -> {};
   private volatile Runnable onCancel = () -> {};
@@ -35,7 +36,7 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
    */
   SingleRequestCall(
       StreamObserver<R> replies,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       BiConsumer<ByteString, SingleRequestCall<R>> handler) {
     this.replies = (ServerCallStreamObserver<R>) replies;
     this.errors = errors;
@@ -50,7 +51,7 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
     InboundMemoryLimit.onExceeded(this::reject);
   }
 
-  RequestMemory.Reservation memory() {
+  RequestMemoryLimiter.Reservation memory() {
     return memory;
   }
 
@@ -66,7 +67,7 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
 
   /** Sends the call's only reply, or its error, when {@code outcome} completes. */
   void reply(CompletableFuture<R> outcome) {
-    Futures.whenDone(
+    AsyncCalls.whenDone(
         outcome,
         (reply, failure) -> {
           memory.resize(failure == null ? reply.getSerializedSize() : 0);

@@ -2,8 +2,8 @@ package io.quorate.server.transport.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -12,17 +12,17 @@ import java.util.function.Supplier;
  * that carries the structured error.
  */
 final class UnaryReplies {
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
 
-  UnaryReplies(StatusMapper errors) {
+  UnaryReplies(GrpcErrorMapper errors) {
     this.errors = errors;
   }
 
   <R> void send(StreamObserver<R> observer, Supplier<CompletableFuture<R>> call) {
     // With a cancel handler installed, gRPC drops a reply to a canceled call instead of throwing.
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
-    Futures.whenDone(
-        Futures.call(call),
+    AsyncCalls.whenDone(
+        AsyncCalls.call(call),
         (reply, failure) -> {
           if (failure != null) {
             observer.onError(errors.toStatus(failure));

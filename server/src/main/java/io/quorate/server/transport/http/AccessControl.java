@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The access policy of the HTTP server. Requests that modify state require the bearer token, if
- * one is configured. Browsers may send such requests only from pages that this server has served.
+ * The access policy of the HTTP server. Requests that modify state require the bearer token, if one
+ * is configured. Browsers may send such requests only from pages that this server has served.
  *
  * @param token the bearer token; empty if none is configured
  * @param local whether the port is reachable only from this machine

@@ -27,7 +27,7 @@ import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -44,12 +44,12 @@ final class DocumentRoutes {
       "true if the document has a vector that was not requested; such a document cannot be written"
           + " back as is";
 
-  private final KvRequests requests;
-  private final DocumentWrites writes;
+  private final KvRequestExecutor requests;
+  private final ReadBeforeWriteOperations writes;
 
-  DocumentRoutes(KvRequests requests) {
+  DocumentRoutes(KvRequestExecutor requests) {
     this.requests = requests;
-    this.writes = new DocumentWrites(requests);
+    this.writes = new ReadBeforeWriteOperations(requests);
   }
 
   enum Similarity {
@@ -96,8 +96,8 @@ final class DocumentRoutes {
   record ListRequest(
       @JsonPropertyDescription("the name to start from; pass \"next\" from the previous response")
           @Nullable String from,
-      @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
 
   record ListReply(
       List<CollectionReply> collections,
@@ -127,7 +127,7 @@ final class DocumentRoutes {
           @Nullable ObjectNode metadata,
       @JsonPropertyDescription("the names of the metadata fields to remove")
           @Nullable List<String> remove,
-      @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
 
   record UpdateReply(boolean success, long version, List<String> acknowledgedBy) {}
 
@@ -136,7 +136,7 @@ final class DocumentRoutes {
       List<DocumentFields> documents,
       @JsonPropertyDescription("if true, the request fails if any of the documents already exists")
           @Nullable Boolean onlyNew,
-      @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
 
   record PutReply(boolean success, List<Long> versions, List<String> acknowledgedBy) {}
 
@@ -145,8 +145,8 @@ final class DocumentRoutes {
       String collection,
       @JsonPropertyDescription("whether to include the document's vector; default: true")
           @Nullable Boolean vectors,
-      @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
 
   record DocumentReply(
       String id,
@@ -171,7 +171,7 @@ final class DocumentRoutes {
               "a filter on metadata that the listed documents must match to be deleted; default: no"
                   + " filter")
           @Nullable ObjectNode filter,
-      @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
 
   record DeleteReply(long deleted) {}
 
@@ -186,8 +186,8 @@ final class DocumentRoutes {
       @JsonPropertyDescription("the page token; pass \"next_page\" from the previous response")
           @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
-      @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
 
   record QueryReply(
       List<DocumentReply> documents,
@@ -220,8 +220,8 @@ final class DocumentRoutes {
       @JsonPropertyDescription(
               "if true, the search compares all vectors instead of using an approximate index")
           @Nullable Boolean exact,
-      @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
 
   record HitReply(
       String id,
@@ -488,15 +488,15 @@ final class DocumentRoutes {
   }
 
   /**
-   * Deletes the documents with the given IDs in chunks, one write per chunk. Each write has its
-   * own timeout.
+   * Deletes the documents with the given IDs in chunks, one write per chunk. Each write has its own
+   * timeout.
    */
   private CompletableFuture<DeleteReply> deleteInChunks(
       DeleteDocuments delete,
       @Nullable String concern,
       long deletedBefore,
       RequestContext context) {
-    return Futures.call(
+    return AsyncCalls.call(
             () ->
                 requests.write(Operation.newBuilder().setDeleteDocuments(delete), concern, context))
         .exceptionallyCompose(

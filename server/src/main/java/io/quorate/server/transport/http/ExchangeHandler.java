@@ -3,7 +3,7 @@ package io.quorate.server.transport.http;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -12,8 +12,8 @@ import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * The Jetty handler that starts an {@link Exchange} for each request and counts in-flight requests.
- * Thread-safe.
+ * The Jetty handler that starts an {@link HttpRequestExchange} for each request and counts
+ * in-flight requests. Thread-safe.
  */
 final class ExchangeHandler extends Handler.Abstract {
   private final Router router;
@@ -52,10 +52,10 @@ final class ExchangeHandler extends Handler.Abstract {
     return true;
   }
 
-  private Exchange begin(Request request, Response response, Callback callback) {
+  private HttpRequestExchange begin(Request request, Response response, Callback callback) {
     inFlight.incrementAndGet();
-    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
-    return new Exchange(
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    return new HttpRequestExchange(
         config,
         errors,
         memory,

@@ -3,19 +3,19 @@ package io.quorate.server.transport.http;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Converts failures to HTTP error responses. The status codes 4xx, 503 and 507 guarantee that a
- * write was not applied and never will be. After a 500 or 504, the write may have been applied,
- * and the response's {@code outcome} field reports what the server knows.
+ * write was not applied and never will be. After a 500 or 504, the write may have been applied, and
+ * the response's {@code outcome} field reports what the server knows.
  */
 final class HttpErrors {
-  private final StatusMapper errors;
+  private final GrpcErrorMapper errors;
 
-  HttpErrors(StatusMapper errors) {
+  HttpErrors(GrpcErrorMapper errors) {
     this.errors = errors;
   }
 

@@ -8,7 +8,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.ReplicationConfigurator;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
-  private final GroupApis group;
+  private final KvAndClusterApiHolder group;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
 
@@ -42,7 +42,7 @@ public final class HttpServer implements AutoCloseable {
    */
   public HttpServer(
       HttpConfig config,
-      StatusMapper errors,
+      GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
       NodeHealth health,
       Supplier<String> metrics,
@@ -50,7 +50,7 @@ public final class HttpServer implements AutoCloseable {
       Function<String, ReplicationConfigurator.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions) {
     this.config = config;
-    this.group = new GroupApis(unavailableReason);
+    this.group = new KvAndClusterApiHolder(unavailableReason);
     List<Route<?, ?>> routes = new ArrayList<>();
     routes.addAll(
         List.of(
@@ -74,7 +74,7 @@ public final class HttpServer implements AutoCloseable {
                 () -> ProbeReply.Writable.of(health.notWritableReason())),
             Route.simpleGet(
                 "/status", "returns the status of this node", NodeStatus.class, status)));
-    KvRequests requests = new KvRequests(group::keys, () -> status.get().getVoter());
+    KvRequestExecutor requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(

@@ -25,9 +25,9 @@ final class KeyRoutes {
   private static final String ENCODING =
       "base64 if the value is binary; absent if the value is UTF-8 text";
 
-  private final KvRequests requests;
+  private final KvRequestExecutor requests;
 
-  KeyRoutes(KvRequests requests) {
+  KeyRoutes(KvRequestExecutor requests) {
     this.requests = requests;
   }
 
@@ -42,7 +42,7 @@ final class KeyRoutes {
       @JsonPropertyDescription(
               "the time to live in seconds, after which the key is deleted; default: no expiry")
           @Nullable Long ttl,
-      @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
 
   record SetReply(
       boolean success,
@@ -60,8 +60,8 @@ final class KeyRoutes {
 
   record GetRequest(
       String key,
-      @JsonPropertyDescription(KvRequests.CONSISTENCY)
-          KvRequests.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
 
   record GetReply(
       boolean found,
@@ -72,7 +72,7 @@ final class KeyRoutes {
       @JsonPropertyDescription("the name of the node that served the read") String node) {}
 
   record DeleteRequest(
-      String key, @JsonPropertyDescription(KvRequests.CONCERN) @Nullable String concern) {}
+      String key, @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
 
   record DeleteReply(
       @JsonPropertyDescription("false if the key did not exist") boolean deleted, String key) {}
@@ -99,7 +99,7 @@ final class KeyRoutes {
   private CompletableFuture<SetReply> set(SetRequest request, RequestContext context) {
     Put.Builder put =
         Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
-    KvRequests.checkConcern(request.concern); // validate before granting a lease
+    KvRequestExecutor.checkConcern(request.concern); // validate before granting a lease
     return grantLease(request.ttl, context)
         .thenCompose(
             lease ->
@@ -140,8 +140,7 @@ final class KeyRoutes {
 
   /**
    * Returns the error for a set request with a TTL whose lease could not be granted. The error has
-   * the outcome NOT_APPLIED, because the key was not written even if the lease was in fact
-   * created.
+   * the outcome NOT_APPLIED, because the key was not written even if the lease was in fact created.
    */
   private static Throwable leaseGrantFailure(Throwable failure) {
     return isNotApplied(failure)

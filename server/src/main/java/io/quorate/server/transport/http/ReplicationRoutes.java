@@ -274,8 +274,8 @@ final class ReplicationRoutes {
   }
 
   /**
-   * The cluster status from one node's point of view. The leader reports replication statistics
-   * for all replicas, whereas a replica reports only its own.
+   * The cluster status from one node's point of view. The leader reports replication statistics for
+   * all replicas, whereas a replica reports only its own.
    */
   private record View(ClusterStatus cluster, NodeStatus self) {
     static View of(ClusterStatus cluster, String id) {

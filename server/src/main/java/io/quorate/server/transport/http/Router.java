@@ -27,8 +27,8 @@ final class Router {
   }
 
   /**
-   * The response to {@code GET /}, which maps the name of each endpoint to a short description.
-   * The name is the URL path, prefixed with the HTTP method for methods other than GET.
+   * The response to {@code GET /}, which maps the name of each endpoint to a short description. The
+   * name is the URL path, prefixed with the HTTP method for methods other than GET.
    */
   record Index(Map<String, String> endpoints) {}
 

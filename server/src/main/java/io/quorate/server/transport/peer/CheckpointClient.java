@@ -8,7 +8,7 @@ import io.quorate.proto.internal.v1.CheckpointCloseRequest;
 import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.CheckpointReadRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.server.replication.snapshot.CheckpointSource;
+import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
 import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.ChunkStream;
 import io.quorate.server.replication.snapshot.Manifest;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * only after the previous one has been consumed, so at most one HTTP/2 flow-control window is
  * buffered in memory.
  */
-public final class CheckpointClient implements CheckpointSource {
+public final class CheckpointClient implements CheckpointDownloadClient {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointClient.class);
 
   /**
@@ -70,7 +70,7 @@ public final class CheckpointClient implements CheckpointSource {
               .withDeadlineAfter(OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .checkpointOpen(request));
     } catch (StatusException e) {
-      throw PeerErrorCodec.fromWire(e);
+      throw SnapshotRpcErrorCodec.fromWire(e);
     } catch (IllegalArgumentException e) {
       throw new IOException("invalid checkpoint manifest from " + address, e);
     }
@@ -113,7 +113,7 @@ public final class CheckpointClient implements CheckpointSource {
         return Optional.ofNullable(call.read(chunkTimeout.toMillis(), TimeUnit.MILLISECONDS))
             .map(CheckpointCodec::fromWire);
       } catch (StatusException e) {
-        throw PeerErrorCodec.fromWire(e);
+        throw SnapshotRpcErrorCodec.fromWire(e);
       } catch (TimeoutException e) {
         throw new IOException("no checkpoint chunk received within " + chunkTimeout, e);
       } catch (InterruptedException e) {

@@ -49,8 +49,8 @@ final class CheckpointCodec {
   }
 
   /**
-   * Converts a chunk of a snapshot file to a protobuf message without copying the data. The
-   * message takes ownership of the chunk's buffer.
+   * Converts a chunk of a snapshot file to a protobuf message without copying the data. The message
+   * takes ownership of the chunk's buffer.
    */
   static CheckpointChunk toWire(Chunk chunk) {
     return CheckpointChunk.newBuilder()

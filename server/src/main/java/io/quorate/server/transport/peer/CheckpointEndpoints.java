@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
 public final class CheckpointEndpoints implements Closeable {
   /**
    * The maximum number of concurrent snapshot transfer RPCs. A receiving node uses only one stream
-   * at a time. The limit leaves room for streams whose receiver has disappeared, and for calls
-   * that are waiting for a snapshot to be created.
+   * at a time. The limit leaves room for streams whose receiver has disappeared, and for calls that
+   * are waiting for a snapshot to be created.
    */
   private static final int MAX_CALLS = 8;
 
@@ -119,14 +119,15 @@ public final class CheckpointEndpoints implements Closeable {
             try {
               call.run();
             } catch (InterruptedException e) {
-              reply.onError(PeerErrorCodec.toWire(RequestException.unavailable("shutting down")));
+              reply.onError(
+                  SnapshotRpcErrorCodec.toWire(RequestException.unavailable("shutting down")));
             } catch (IOException | RuntimeException e) {
-              reply.onError(PeerErrorCodec.toWire(e));
+              reply.onError(SnapshotRpcErrorCodec.toWire(e));
             }
           });
     } catch (RejectedExecutionException e) {
       reply.onError(
-          PeerErrorCodec.toWire(
+          SnapshotRpcErrorCodec.toWire(
               RequestException.overloaded(
                   RETRY_AFTER_MS, "too many concurrent checkpoint calls; retry later")));
     }
@@ -160,7 +161,7 @@ public final class CheckpointEndpoints implements Closeable {
         long remainingNanos = deadline - System.nanoTime();
         if (remainingNanos <= 0) {
           call.onError(
-              PeerErrorCodec.toWire(
+              SnapshotRpcErrorCodec.toWire(
                   RequestException.unavailable(
                       "the checkpoint receiver read nothing for " + STALL_TIMEOUT)));
           return false;

@@ -7,7 +7,7 @@ import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.server.cluster.bootstrap.HelloClient;
+import io.quorate.server.cluster.bootstrap.DiscoveryClient;
 import io.quorate.server.transport.rpc.UnaryCall;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ import java.util.function.Function;
  * Sends two RPCs to other nodes over gRPC: Hello, which exchanges node identities, and Join, which
  * asks to be added to the cluster.
  */
-public final class GrpcHelloClient implements HelloClient {
+public final class GrpcHelloClient implements DiscoveryClient {
   private final Function<String, Channel> channels;
 
   /**

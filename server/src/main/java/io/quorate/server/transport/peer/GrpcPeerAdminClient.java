@@ -15,7 +15,7 @@ import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.PeerAdminClient;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.UnaryCall;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -103,7 +103,7 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
         failure ->
             neverConnected(failure)
                 ? RequestException.unavailable(address + " is unreachable")
-                : StatusMapper.fromStatus(failure));
+                : GrpcErrorMapper.fromStatus(failure));
   }
 
   /** Returns whether the call failed while connecting, so that the other node never received it. */

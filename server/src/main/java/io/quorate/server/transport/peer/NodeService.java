@@ -20,7 +20,7 @@ import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.bootstrap.HelloService;
+import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.concurrent.NodeThreads;
 import java.util.Optional;
@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Identity
  * (Hello) and snapshot requests are served from startup. Requests to join the cluster are served
- * once this node is a running member. Peer streams are accepted once their Raft group is running
- * on this node.
+ * once this node is a running member. Peer streams are accepted once their Raft group is running on
+ * this node.
  */
 public final class NodeService extends NodeGrpc.NodeImplBase {
-  private final HelloService hello;
+  private final DiscoveryService hello;
   private final CheckpointEndpoints checkpoints;
   private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
   private final Function<PromotionStepRequest, PromotionStepReply> promotions;
@@ -45,15 +45,15 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   /**
    * Creates the service.
    *
-   * @param dispatchers a function that returns the request dispatcher for a Raft group ID, or
-   * empty if that group is not running on this node
+   * @param dispatchers a function that returns the request dispatcher for a Raft group ID, or empty
+   *     if that group is not running on this node
    * @param promotions the handler for the requests that promote a new primary; may block
-   * @param onUnknownGroup called with a peer's Raft group ID and address if the peer connects for
-   * a group that is not running on this node. This means that the peer's group lists this node's
-   * address as a member
+   * @param onUnknownGroup called with a peer's Raft group ID and address if the peer connects for a
+   *     group that is not running on this node. This means that the peer's group lists this node's
+   *     address as a member
    */
   public NodeService(
-      HelloService hello,
+      DiscoveryService hello,
       CheckpointEndpoints checkpoints,
       Function<String, Optional<PeerRequestDispatcher>> dispatchers,
       Function<PromotionStepRequest, PromotionStepReply> promotions,
@@ -152,7 +152,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         rejected = dispatcher.isEmpty();
         if (rejected) {
           onUnknownGroup.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
-          replies.onError(PeerErrorCodec.toWire(rejection(frame)));
+          replies.onError(SnapshotRpcErrorCodec.toWire(rejection(frame)));
         } else {
           delegate = dispatcher.get().serve(replies);
         }

@@ -12,7 +12,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.Dialer;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +33,9 @@ import org.slf4j.Logger;
  * flight on that stream, and the backoff before reconnecting.
  *
  * <p>The fields declared after {@code context} are accessed only within that gRPC {@code
- * SynchronizationContext}. The context runs tasks one at a time on the threads that submit them.
- * No thread therefore waits for a lock, and a callback cannot interrupt a running task. Responses
- * are handled outside the context.
+ * SynchronizationContext}. The context runs tasks one at a time on the threads that submit them. No
+ * thread therefore waits for a lock, and a callback cannot interrupt a running task. Responses are
+ * handled outside the context.
  */
 final class PeerConnection {
   static final int MAX_PENDING_REQUESTS = 20_000;
@@ -67,7 +67,7 @@ final class PeerConnection {
   private final String peer;
   private final String address;
   private final Dialer dialer;
-  private final PeerFrameIdentity frames;
+  private final PeerFrameHeaderCodec frames;
   private final Supplier<PeerHello> hello;
   private final PeerConnectionListener listener;
   private final Executor sender;
@@ -108,7 +108,7 @@ final class PeerConnection {
       String peer,
       String address,
       Dialer dialer,
-      PeerFrameIdentity frames,
+      PeerFrameHeaderCodec frames,
       Supplier<PeerHello> hello,
       PeerConnectionListener listener,
       Executor sender,
@@ -346,8 +346,8 @@ final class PeerConnection {
 
   /**
    * Discards a gRPC stream that was closed or reset, and marks the connection as broken. This
-   * method is not used for a stream that has only stopped responding, because the peer may still
-   * be running.
+   * method is not used for a stream that has only stopped responding, because the peer may still be
+   * running.
    */
   private void discardBroken(Stream failed, String cause) {
     if (failed == stream) {
@@ -471,7 +471,7 @@ final class PeerConnection {
       Status status = Status.fromThrowable(failure);
       String detail = status.getDescription() == null ? "" : " " + status.getDescription();
       boolean wrongCluster =
-          StatusMapper.fromStatus(failure).error().getCode() == ErrorCode.WRONG_CLUSTER;
+          GrpcErrorMapper.fromStatus(failure).error().getCode() == ErrorCode.WRONG_CLUSTER;
       context.execute(
           () -> {
             wrongPeerReason =

@@ -42,7 +42,7 @@ public final class PeerConnectionManager
   private final Dialer dialer;
   private final Duration reconnectDelay;
   private final Logger log;
-  private final PeerFrameIdentity frames;
+  private final PeerFrameHeaderCodec frames;
   private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
   /**
@@ -82,7 +82,7 @@ public final class PeerConnectionManager
     this.reconnectDelay = reconnectDelay;
     this.consensus = consensus;
     this.dialer = dialer;
-    this.frames = PeerFrameIdentity.of(consensus.groupId());
+    this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
     this.sweepTask = ticker.register(this::sweep);
   }
 

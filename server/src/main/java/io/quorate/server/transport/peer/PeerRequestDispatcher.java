@@ -20,16 +20,16 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemory;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.server.transport.rpc.Dialer;
-import io.quorate.server.transport.rpc.Futures;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   private final Map<KindCase, RequestHandler> requests = new EnumMap<>(KindCase.class);
   private final Map<KindCase, BiConsumer<String, PeerFrame>> notifications =
       new EnumMap<>(KindCase.class);
-  private final PeerFrameIdentity frames;
+  private final PeerFrameHeaderCodec frames;
 
   private final Set<ServedStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -71,12 +71,12 @@ public final class PeerRequestDispatcher implements AutoCloseable {
    * node's current Raft term, which a leader sends to confirm its leadership.
    *
    * @param healthy returns whether this node's data can be trusted; an unhealthy node refuses to
-   * confirm the leader
+   *     confirm the leader
    */
   public PeerRequestDispatcher(Consensus consensus, BooleanSupplier healthy) {
     this.consensus = consensus;
     this.healthy = healthy;
-    this.frames = PeerFrameIdentity.of(consensus.groupId());
+    this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
     onRequest(KindCase.TERM_REQUEST, (_, _) -> CompletableFuture.completedFuture(term()));
   }
 
@@ -85,8 +85,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Registers the handler for one type of one-way notification from peers. The handler receives
-   * the sender's peer ID and the message.
+   * Registers the handler for one type of one-way notification from peers. The handler receives the
+   * sender's peer ID and the message.
    */
   public void onNotification(KindCase kind, BiConsumer<String, PeerFrame> handler) {
     notifications.put(kind, handler);
@@ -213,7 +213,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
           throw RequestException.invalid("frame type is not a request: " + frame.getKindCase());
         }
       } catch (RuntimeException e) {
-        reply(PeerFrame.newBuilder().setId(frame.getId()).setError(StatusMapper.errorOf(e)));
+        reply(PeerFrame.newBuilder().setId(frame.getId()).setError(GrpcErrorMapper.errorOf(e)));
       }
     }
 
@@ -223,7 +223,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
           (frame, failure) ->
               reply(
                   (frame == null
-                          ? PeerFrame.newBuilder().setError(StatusMapper.errorOf(failure))
+                          ? PeerFrame.newBuilder().setError(GrpcErrorMapper.errorOf(failure))
                           : frame)
                       .setId(request.getId())));
     }
@@ -238,7 +238,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     }
 
     private void reject(RequestException reason) {
-      terminate(PeerErrorCodec.toWire(reason));
+      terminate(SnapshotRpcErrorCodec.toWire(reason));
     }
 
     private void terminate(StatusException status) {
@@ -254,9 +254,9 @@ public final class PeerRequestDispatcher implements AutoCloseable {
 
   /**
    * Builds the response to a leader that is confirming its leadership. The response contains only
-   * this node's current Raft term. That is sufficient, because a voter increases its term before
-   * it votes for another leader. If the cluster has several voters, a non-voting member rejects
-   * the request.
+   * this node's current Raft term. That is sufficient, because a voter increases its term before it
+   * votes for another leader. If the cluster has several voters, a non-voting member rejects the
+   * request.
    */
   private PeerFrame.Builder term() {
     if (!healthy.getAsBoolean()) {
@@ -285,10 +285,11 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     RequestContext context =
         new RequestContext(
             latest, new Caller(Caller.Origin.NODE, consensus.membership().nameOf(peer)));
-    RequestMemory.Reservation memory = RequestMemory.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
-        Futures.callAll(writes.size(), () -> api.writeAll(writes, context, Futures.eventLoop()))
+        AsyncCalls.callAll(
+                writes.size(), () -> api.writeAll(writes, context, AsyncCalls.eventLoop()))
             .stream()
             .map(
                 write ->
@@ -296,7 +297,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
                         (reply, failure) ->
                             reply == null
                                 ? ForwardResult.newBuilder()
-                                    .setError(StatusMapper.errorOf(failure))
+                                    .setError(GrpcErrorMapper.errorOf(failure))
                                     .build()
                                 : ForwardResult.newBuilder().setReply(reply).build()))
             .toList();
@@ -325,8 +326,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Returns the result of a forwarded write, or a TOO_LARGE error if the result does not fit in
-   * the response message. An oversized message would break the connection and fail all in-flight
+   * Returns the result of a forwarded write, or a TOO_LARGE error if the result does not fit in the
+   * response message. An oversized message would break the connection and fail all in-flight
    * requests.
    */
   private static ForwardResult limitSize(ForwardResult result, int remainingBytes) {

@@ -10,9 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Sends the gRPC requests that other nodes must accept before a replica is promoted to primary.
- */
+/** Sends the gRPC requests that other nodes must accept before a replica is promoted to primary. */
 public final class PromotionClient implements PromotionTransport {
   private final NodeChannels channels;
 

@@ -17,12 +17,12 @@ public final class UnaryCall {
   private UnaryCall() {}
 
   public static <T> CompletableFuture<T> future(Supplier<ListenableFuture<T>> call) {
-    return future(call, StatusMapper::fromStatus);
+    return future(call, GrpcErrorMapper::fromStatus);
   }
 
   /**
-   * Starts the gRPC call and returns a future for its response. If the call fails, the future
-   * fails with the exception that {@code failures} returns.
+   * Starts the gRPC call and returns a future for its response. If the call fails, the future fails
+   * with the exception that {@code failures} returns.
    */
   public static <T> CompletableFuture<T> future(
       Supplier<ListenableFuture<T>> call, Function<Throwable, RequestException> failures) {

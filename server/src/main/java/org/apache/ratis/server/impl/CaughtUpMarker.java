@@ -6,10 +6,10 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 
 /**
- * Tells the Ratis leader that a member has caught up, so that membership changes no longer wait
- * for that member. Ratis 3.3.0 sets this flag only for new voters. Every later membership change
- * would therefore wait for learners, for voters promoted from learners, and for members whose
- * replication thread was restarted (design 008).
+ * Tells the Ratis leader that a member has caught up, so that membership changes no longer wait for
+ * that member. Ratis 3.3.0 sets this flag only for new voters. Every later membership change would
+ * therefore wait for learners, for voters promoted from learners, and for members whose replication
+ * thread was restarted (design 008).
  *
  * <p>RATIS-2283 fixed part of the problem. Tested by {@code AddedMemberTest}. This class is in
  * Ratis' package because the flag is not public.
@@ -18,10 +18,10 @@ public final class CaughtUpMarker {
   private CaughtUpMarker() {}
 
   /**
-   * Marks the follower as caught up if it is already a member or is being added as a learner.
-   * There is no need to wait for a new learner, because it does not count toward any majority.
-   * Waiting would also block all other membership changes if the learner died. The flag does not
-   * affect whether the follower may vote.
+   * Marks the follower as caught up if it is already a member or is being added as a learner. There
+   * is no need to wait for a new learner, because it does not count toward any majority. Waiting
+   * would also block all other membership changes if the learner died. The flag does not affect
+   * whether the follower may vote.
    */
   public static void mark(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     if (leader.isFollowerBootstrapping(follower)

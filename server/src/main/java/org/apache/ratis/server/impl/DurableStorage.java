@@ -50,8 +50,8 @@ public final class DurableStorage {
 
   /**
    * Deletes the Raft log if it ends before the state machine's last applied index, because Ratis
-   * cannot append after a gap. Such a gap arises when the local Raft member restarts and installs
-   * a snapshot that it downloaded earlier.
+   * cannot append after a gap. Such a gap arises when the local Raft member restarts and installs a
+   * snapshot that it downloaded earlier.
    */
   private static void discardLogBehindState(RaftServer.Division division, Path directory) {
     SnapshotInfo state = division.getStateMachine().getLatestSnapshot();

@@ -11,10 +11,10 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Assigns Raft roles directly, without an election, when a node is promoted to primary. By then
- * the members have agreed outside Raft that this node will be the only voter. This class is in
- * Ratis' package because in Ratis 3.3.0 only a leader can change the membership, and the in-memory
- * role changes only on a restart. Tested by {@code PromotionTest}.
+ * Assigns Raft roles directly, without an election, when a node is promoted to primary. By then the
+ * members have agreed outside Raft that this node will be the only voter. This class is in Ratis'
+ * package because in Ratis 3.3.0 only a leader can change the membership, and the in-memory role
+ * changes only on a restart. Tested by {@code PromotionTest}.
  */
 public final class RoleAssignment {
   private RoleAssignment() {}

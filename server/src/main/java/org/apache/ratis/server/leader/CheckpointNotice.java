@@ -11,8 +11,8 @@ import org.apache.ratis.server.protocol.TermIndex;
  * two problems. First, a leader that is deposed while waiting for the lock sends the request with
  * the new term, and a learner then follows the wrong leader until the next election. Second, a
  * leader that steps down holds the lock while it waits five seconds for the replication thread,
- * which is blocked on that lock. This class is in Ratis' package because the request builder is
- * not public.
+ * which is blocked on that lock. This class is in Ratis' package because the request builder is not
+ * public.
  *
  * <p>No upstream issue is known. Tested by {@code PurgedLogTest}.
  */

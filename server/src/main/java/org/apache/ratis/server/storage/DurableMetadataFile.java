@@ -23,8 +23,8 @@ public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
   }
 
   /**
-   * Makes the Ratis storage use this class for its {@code raft-meta} file. Must be called after
-   * the storage is initialized and before its log is opened.
+   * Makes the Ratis storage use this class for its {@code raft-meta} file. Must be called after the
+   * storage is initialized and before its log is opened.
    */
   public static void install(RaftStorage storage) throws IOException {
     var replacement =

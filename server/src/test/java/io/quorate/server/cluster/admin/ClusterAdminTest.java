@@ -28,17 +28,17 @@ import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.PeerAdminClient;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
-import io.quorate.server.cluster.election.FailureReport;
 import io.quorate.server.cluster.election.FakeElectionSignals;
+import io.quorate.server.cluster.election.LeaderFailureReport;
 import io.quorate.server.cluster.election.LeadershipTransfer;
+import io.quorate.server.cluster.election.LeadershipTransferTargets;
 import io.quorate.server.cluster.election.StepDownAnnouncements;
-import io.quorate.server.cluster.election.TransferTargets;
 import io.quorate.server.cluster.membership.MemberRegistrar;
 import io.quorate.server.cluster.membership.MembershipAdmin;
 import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.PeerHealth;
-import io.quorate.server.cluster.status.StatusProbe;
+import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
@@ -64,12 +64,13 @@ class ClusterAdminTest {
     Identity self = FakeNetwork.identity(peer("a"));
     FakeRegistry registry = new FakeRegistry(raft);
     PeerHealth health = new PeerHealth(raft, network, network, () -> self, Duration.ofSeconds(30));
-    StatusProbe probe =
+    PeerStatusClient probe =
         (id, timeout) ->
             CompletableFuture.completedFuture(
                 NodeStatus.newBuilder().setState("running").setLeaderReady(true).build());
     LeadershipTransfer leadershipTransfer =
-        new LeadershipTransfer(raft, new TransferTargets(raft, health, probe), intents::add);
+        new LeadershipTransfer(
+            raft, new LeadershipTransferTargets(raft, health, probe), intents::add);
     MembershipChanger reconfiguration = new MembershipChanger(raft);
     MemberRegistrar registration =
         new MemberRegistrar(raft, registry, registry, health, () -> self);
@@ -85,7 +86,7 @@ class ClusterAdminTest {
             registry,
             new FakeElectionSignals(),
             new StepDownAnnouncements(),
-            (former, term) -> FailureReport.NONE,
+            (former, term) -> LeaderFailureReport.NONE,
             InstantSource.system(),
             Runnable::run),
         leadershipTransfer,

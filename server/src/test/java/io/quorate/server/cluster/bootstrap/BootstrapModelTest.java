@@ -109,8 +109,8 @@ class BootstrapModelTest {
   }
 
   /**
-   * Advances the node's discovery by one step. The node either sends Hello requests to all
-   * members, or makes a decision from the responses received so far.
+   * Advances the node's discovery by one step. The node either sends Hello requests to all members,
+   * or makes a decision from the responses received so far.
    */
   private void advance(Node node) {
     NodeProcess process = node.process;

@@ -41,13 +41,13 @@ class BootstrapTest {
   private final class Node {
     final FakeIdentity identity;
     final BootstrapState state;
-    final HelloService hello;
+    final DiscoveryService hello;
     final Bootstrap bootstrap;
 
     Node(NodeProfile profile, String id) {
       identity = new FakeIdentity(id, false);
       state = new BootstrapState(profile, identity);
-      hello = new HelloService(profile, identity, state);
+      hello = new DiscoveryService(profile, identity, state);
       bootstrap = new Bootstrap(profile, identity, state, network);
       network.onHello(profile.grpc(), hello::hello);
     }

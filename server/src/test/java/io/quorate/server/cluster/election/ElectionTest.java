@@ -45,7 +45,7 @@ class ElectionTest {
   private final FakeRegistry registry = new FakeRegistry(raft).with(EARLIER);
   private final StepDownAnnouncements intents = new StepDownAnnouncements();
   private final FakeElectionSignals signals = new FakeElectionSignals().withLeader(5, "a");
-  private volatile FailureReport failureReport = FailureReport.NONE;
+  private volatile LeaderFailureReport failureReport = LeaderFailureReport.NONE;
 
   private static LeadershipIntent intent(String from, long term, String trigger) {
     return LeadershipIntent.newBuilder()
@@ -82,12 +82,12 @@ class ElectionTest {
   }
 
   private static void setProbeResults(ElectionTest test, ProbeResult a, ProbeResult b) {
-    test.failureReport = new FailureReport(Map.of("b", a, "c", b), 2);
+    test.failureReport = new LeaderFailureReport(Map.of("b", a, "c", b), 2);
   }
 
   @Test
   void recordsATimeoutWithDurationsIfThereAreNoProbeResults() {
-    failureReport = new FailureReport(Map.of(), 2);
+    failureReport = new LeaderFailureReport(Map.of(), 2);
     assertEquals(
         new RecordElection(
             7777,
@@ -151,7 +151,7 @@ class ElectionTest {
                   signals.leaderBefore(6),
                   Optional.of(intent("a", 5, trigger)),
                   -1,
-                  new FailureReport(Map.of("b", ProbeResult.GONE), 2),
+                  new LeaderFailureReport(Map.of("b", ProbeResult.GONE), 2),
                   Optional.empty(),
                   raft.membership()));
       assertEquals(trigger, cause.trigger());
@@ -223,7 +223,7 @@ class ElectionTest {
             fresh,
             noLeaders,
             intents,
-            (former, term) -> FailureReport.NONE,
+            (former, term) -> LeaderFailureReport.NONE,
             InstantSource.system(),
             Runnable::run)
         .start();
@@ -247,7 +247,7 @@ class ElectionTest {
                 signals.leaderBefore(1),
                 Optional.empty(),
                 -1,
-                FailureReport.NONE,
+                LeaderFailureReport.NONE,
                 Optional.empty(),
                 raft.membership()));
     assertEquals("restart", cause.trigger());
@@ -294,7 +294,7 @@ class ElectionTest {
             intents,
             (former, term) -> {
               signals.withLeader(6, "c");
-              return new FailureReport(
+              return new LeaderFailureReport(
                   former.leader().equals("c") ? Map.of("a", ProbeResult.GONE) : Map.of(), 2);
             },
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
@@ -426,7 +426,7 @@ class ElectionTest {
             command -> CompletableFuture.failedFuture(RequestException.unavailable("no quorum")),
             signals,
             intents,
-            (former, term) -> FailureReport.NONE,
+            (former, term) -> LeaderFailureReport.NONE,
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
             task -> threads.add(Thread.startVirtualThread(task)));
     recorder.start();

@@ -41,8 +41,8 @@ class LeadershipTest {
   private final PeerHealth health =
       new PeerHealth(
           raft, network, network, () -> FakeNetwork.identity(peer("a")), Duration.ofSeconds(30));
-  private final TransferTargets targets =
-      new TransferTargets(
+  private final LeadershipTransferTargets targets =
+      new LeadershipTransferTargets(
           raft,
           health,
           (id, timeout) ->

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.raft.ratis.workaround.DurableAppends;
+import io.quorate.server.raft.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.raft.ratis.workaround.FollowerLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,14 +49,14 @@ class AcknowledgedAppendsTest {
   @TempDir Path directory;
 
   private RaftServer follower;
-  private DurableAppends appends;
+  private DurableAppendInterceptor appends;
   private SimulatedLeader first;
   private SimulatedLeader second;
   private int port;
 
   /**
-   * While this latch's count is above zero, replies are dropped before {@link DurableAppends} sees
-   * them, as on a broken stream.
+   * While this latch's count is above zero, replies are dropped before {@link
+   * DurableAppendInterceptor} sees them, as on a broken stream.
    */
   private volatile CountDownLatch repliesToDrop = new CountDownLatch(0);
 
@@ -68,14 +68,14 @@ class AcknowledgedAppendsTest {
             SimulatedLeader.GROUP.toString(),
             List.of(TestRatis.peer("leader", 1), TestRatis.peer("third", 2)));
     List<PeerAddress> voters = Stream.concat(others.voters().stream(), Stream.of(self)).toList();
-    appends = new DurableAppends(FollowerLog.of(this::division), NOPLogger.NOP_LOGGER);
+    appends = new DurableAppendInterceptor(FollowerLog.of(this::division), NOPLogger.NOP_LOGGER);
     follower =
         TestRatis.start(
             "follower",
             voter
                 ? GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), voters)
                 : others.withLearner(self),
-            new RatisHost.HostedGroup(
+            new RaftServerHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, NEVER),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),

@@ -51,7 +51,7 @@ class AddedMemberTest {
     var c = TestRatis.peer("c", TestRatis.freePort());
     var leader = group.start(a, List.of(a), List.of());
     Awaitility.await().until(() -> division(leader).getInfo().isLeaderReady());
-    var requests = new RaftRequests("a", RaftGroupId.valueOf(TestGroup.ID));
+    var requests = new RaftAdminRequestFactory("a", RaftGroupId.valueOf(TestGroup.ID));
 
     var second = group.start(b, List.of(a), List.of(b));
     changeMembership(leader, requests.setConfiguration(List.of(a), List.of(b)));
@@ -78,8 +78,8 @@ class AddedMemberTest {
     var c = TestRatis.peer("c", TestRatis.freePort());
     var leader = group.start(a, List.of(a), List.of());
     Awaitility.await().until(() -> division(leader).getInfo().isLeaderReady());
-    var requests = new RaftRequests("a", RaftGroupId.valueOf(TestGroup.ID));
-    var entries = new PendingEntries(new RaftFailures(() -> ""));
+    var requests = new RaftAdminRequestFactory("a", RaftGroupId.valueOf(TestGroup.ID));
+    var entries = new PendingEntries(new RaftExceptionTranslator(() -> ""));
     var entry = new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));
     try (var _ =
         new PeriodicTask(

@@ -49,7 +49,7 @@ class CommitPropagationTest {
     var follower = group.start(b, List.of(a), List.of(b));
     var leader = group.start(a, List.of(a), List.of(b));
     Awaitility.await().until(() -> division(leader).getInfo().isLeaderReady());
-    var entries = new PendingEntries(new RaftFailures(() -> ""));
+    var entries = new PendingEntries(new RaftExceptionTranslator(() -> ""));
     for (var write = 0; write < 10; write++) {
       var entry = new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));
       var committed = entries.add();

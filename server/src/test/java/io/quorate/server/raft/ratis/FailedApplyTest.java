@@ -20,7 +20,7 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,7 +56,7 @@ class FailedApplyTest {
 
   private final Ticker ticker = new Ticker();
   private final LocalState state = new LocalState(Runnable::run);
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RatisGroup replicator;
   private final List<Engine> opened = new CopyOnWriteArrayList<>();
 
@@ -73,7 +73,7 @@ class FailedApplyTest {
             host,
             settings,
             GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(self)),
-            new LocalStateHost(
+            new StateMachineResources(
                 state,
                 () -> {
                   opened.add(Engine.open(directory.resolve("state"), StoreOptions.SMALL));
@@ -107,7 +107,7 @@ class FailedApplyTest {
 
   @Test
   void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
-    DivisionLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division();
     opened.getLast().close();
     replicator.propose(ENTRY).get(10, TimeUnit.SECONDS); // completes before the state is written
     awaitFailure(division);
@@ -153,7 +153,7 @@ class FailedApplyTest {
   }
 
   private void restartAfterFailure() throws IOException {
-    DivisionLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division();
     awaitFailure(division);
     division.stop();
     division.start();
@@ -169,7 +169,7 @@ class FailedApplyTest {
     return replicator.propose(entry).get(10, TimeUnit.SECONDS).results().getFirst();
   }
 
-  private static void awaitFailure(DivisionLifecycle division) {
+  private static void awaitFailure(RaftMemberLifecycle division) {
     while (division.failureReason().isEmpty()) {
       Thread.onSpinWait();
     }
@@ -177,7 +177,7 @@ class FailedApplyTest {
 
   @Test
   void stopsEvenIfApplyFailsDuringTheStop() throws Exception {
-    DivisionLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division();
     var applying = new CountDownLatch(1);
     var resume = new CountDownLatch(1);
     long last = replicator.propose(ENTRY).get(10, TimeUnit.SECONDS).position().index();
@@ -213,7 +213,7 @@ class FailedApplyTest {
     Awaitility.await().until(() -> replicator.leadership().ready());
   }
 
-  private static void stop(DivisionLifecycle division) {
+  private static void stop(RaftMemberLifecycle division) {
     try {
       division.stop();
     } catch (IOException e) {

@@ -10,7 +10,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,9 +34,9 @@ class FailedStartTest {
 
   private final Ticker ticker = new Ticker();
   private final Path log;
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RatisGroup replicator;
-  private final DivisionLifecycle division;
+  private final RaftMemberLifecycle division;
 
   private Runnable beforeOpening = () -> {};
   private Runnable afterOpening = () -> {};
@@ -55,7 +55,7 @@ class FailedStartTest {
             host,
             settings,
             GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
-            new LocalStateHost(
+            new StateMachineResources(
                 new LocalState(Runnable::run),
                 () -> {
                   beforeOpening.run();

@@ -12,7 +12,7 @@ import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.ratis.log.LogVerifier;
 import io.quorate.server.raft.ratis.log.TruncationMarker;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ class FollowerMismatchTest {
   private final int port = TestRatis.freePort();
   private final Ticker ticker = new Ticker();
   private final Path log;
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RatisGroup follower;
 
   FollowerMismatchTest(@TempDir Path directory) throws IOException {
@@ -47,7 +47,7 @@ class FollowerMismatchTest {
             host,
             settings,
             GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), voters),
-            new LocalStateHost(
+            new StateMachineResources(
                 new LocalState(Runnable::run),
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
                 new NoCheckpoints()),

@@ -263,9 +263,9 @@ class HighWatermarkGateTest {
   }
 
   /**
-   * A newly promoted primary restarts with a state machine that predates its promotion. The
-   * primary must not mistake a later forced change of the in-sync set for the operator's consent
-   * to lose data in the promotion.
+   * A newly promoted primary restarts with a state machine that predates its promotion. The primary
+   * must not mistake a later forced change of the in-sync set for the operator's consent to lose
+   * data in the promotion.
    */
   @Test
   void firstPrimaryDoesNotTreatALaterForcedChangeAsAcceptedLoss() {

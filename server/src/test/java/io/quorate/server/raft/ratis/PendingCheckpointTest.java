@@ -15,7 +15,7 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.storage.state.CheckpointTransfer;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   private final AtomicInteger openings = new AtomicInteger();
   private final int port = TestRatis.freePort();
   private final GroupSpec group;
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RatisGroup member;
   private final SimulatedLeader first;
   private final SimulatedLeader second;
@@ -74,7 +74,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
             host,
             settings,
             group,
-            new LocalStateHost(state, () -> open(directory.resolve("state")), this),
+            new StateMachineResources(state, () -> open(directory.resolve("state")), this),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);
@@ -192,7 +192,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   @Test
   void fetchesFromALeaderThatJoinedWhileTheMemberWasDown() throws Exception {
     var members =
-        RaftPeers.of(
+        RaftPeerConverter.of(
             List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
     try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
       assertEquals(

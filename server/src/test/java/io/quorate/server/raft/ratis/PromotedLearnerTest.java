@@ -45,7 +45,7 @@ class PromotedLearnerTest {
             self.id(),
             GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), List.of(LEADER))
                 .withLearner(self),
-            new RatisHost.HostedGroup(
+            new RaftServerHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, Duration.ofSeconds(1)),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
@@ -85,7 +85,7 @@ class PromotedLearnerTest {
     assertTrue(division().getInfo().isListener());
     Thread timer = electionTimerThread();
     var voters =
-        RaftPeers.of(List.of(LEADER, self), List.of()).stream()
+        RaftPeerConverter.of(List.of(LEADER, self), List.of()).stream()
             .map(RaftPeer::getRaftPeerProto)
             .toList();
     // Hold the lock of the Ratis division (the local Raft member), so that first the append and

@@ -10,7 +10,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class RatisGroupTest {
 
   private final Ticker ticker = new Ticker();
   private final Semaphore openings = new Semaphore(1);
-  private final RatisHost host;
+  private final RaftServerHost host;
   private final RatisGroup replicator;
 
   RatisGroupTest(@TempDir Path directory) throws IOException {
@@ -50,7 +50,7 @@ class RatisGroupTest {
             host,
             settings,
             GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(a, b)),
-            new LocalStateHost(
+            new StateMachineResources(
                 new LocalState(Runnable::run),
                 () -> {
                   openings.acquireUninterruptibly();
@@ -87,7 +87,7 @@ class RatisGroupTest {
   @Test
   void resumesAnAbandonedStartOfTheDivision() throws Exception {
     replicator.start();
-    DivisionLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division();
     division.stop();
 
     Thread.currentThread().interrupt(); // give up before the start timeout expires

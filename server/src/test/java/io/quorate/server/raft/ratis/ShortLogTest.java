@@ -39,7 +39,7 @@ class ShortLogTest {
         GroupSpec.bootstrap(
             SimulatedLeader.GROUP.toString(),
             List.of(TestRatis.peer("leader", 1), self, TestRatis.peer("c", 2))),
-        new RatisHost.HostedGroup(
+        new RaftServerHost.HostedGroup(
             TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5)),
             TestRatis.host(directory.resolve("state")),
             new ReplicationTracker(Runnable::run),

@@ -11,7 +11,7 @@ import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ModelConformanceMonitor;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.Quorums;
+import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
@@ -210,8 +210,8 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   /**
-   * Makes the primary append an entry that sets a random write quorum for the current Raft
-   * members. Members that have left the cluster are dropped from the in-sync set, as {@code
+   * Makes the primary append an entry that sets a random write quorum for the current Raft members.
+   * Members that have left the cluster are dropped from the in-sync set, as {@code
    * InSyncSetManager} does in production.
    */
   private void configure(Node primary) {
@@ -389,7 +389,7 @@ final class SimulatedCluster implements AutoCloseable {
 
   /**
    * Replicates the leader's log to one member as a log appender would, subject to the checks of
-   * {@link EpochGate}.
+   * {@link EpochFencingInterceptor}.
    */
   private void send(Node from, Node to, boolean fsynced) {
     GroupSpec targetEpoch = to.epoch;
@@ -772,7 +772,8 @@ final class SimulatedCluster implements AutoCloseable {
               group,
               end(),
               applied(),
-              Quorums.inDoubt(group, end(), applied(), sets, List.of(Set.of(primary(group)))),
+              QuorumCalculator.inDoubt(
+                  group, end(), applied(), sets, List.of(Set.of(primary(group)))),
               serves(),
               "",
               Set.of(),

@@ -34,7 +34,7 @@ class SingleVoterTest {
         TestRatis.start(
             "a",
             group,
-            new RatisHost.HostedGroup(
+            new RaftServerHost.HostedGroup(
                 TestRatis.settings(directory.resolve("raft"), port, NEVER),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),

@@ -53,7 +53,7 @@ final class TestGroup implements AutoCloseable {
         TestRatis.start(
             self.id(),
             group,
-            new RatisHost.HostedGroup(
+            new RaftServerHost.HostedGroup(
                 settings,
                 hosts.apply(memberDirectory.resolve("state")),
                 new ReplicationTracker(Runnable::run),

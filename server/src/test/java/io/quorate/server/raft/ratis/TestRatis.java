@@ -31,14 +31,14 @@ final class TestRatis {
   }
 
   /** Starts a server and opens the given group on it. */
-  static RaftServer start(String self, GroupSpec group, RatisHost.HostedGroup hosted)
+  static RaftServer start(String self, GroupSpec group, RaftServerHost.HostedGroup hosted)
       throws IOException {
     var host = host(self, hosted.settings());
     try {
-      var id = RatisHost.id(group);
+      var id = RaftServerHost.id(group);
       host.register(id, hosted);
-      var requests = new RaftRequests(self, id);
-      RaftDivision.join(host.open(requests.addGroup(group.voters(), group.learners()), true));
+      var requests = new RaftAdminRequestFactory(self, id);
+      LocalRaftMember.join(host.open(requests.addGroup(group.voters(), group.learners()), true));
     } catch (IOException | RuntimeException e) {
       host.close();
       throw e;
@@ -47,8 +47,8 @@ final class TestRatis {
   }
 
   /** Starts a host that listens on its port and has no groups. */
-  static RatisHost host(String self, RaftSettings settings) throws IOException {
-    var host = new RatisHost(self, settings);
+  static RaftServerHost host(String self, RaftSettings settings) throws IOException {
+    var host = new RaftServerHost(self, settings);
     host.start();
     return host;
   }

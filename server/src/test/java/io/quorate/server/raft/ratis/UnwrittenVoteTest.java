@@ -8,7 +8,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.LocalStateHost;
+import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ class UnwrittenVoteTest {
                 host,
                 settings,
                 GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
-                new LocalStateHost(
+                new StateMachineResources(
                     new LocalState(Runnable::run),
                     () -> {
                       block(temporaryFile);
@@ -68,7 +68,7 @@ class UnwrittenVoteTest {
     }
   }
 
-  private static boolean tryRepair(DivisionLifecycle division) {
+  private static boolean tryRepair(RaftMemberLifecycle division) {
     try {
       division.repairVoteFile();
       return true;

@@ -37,7 +37,8 @@ class ConsistencyCheckerTest {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
+  private final AtomicLong nanos =
+      new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
   private final List<Member> members = new ArrayList<>();
   private long index;
 

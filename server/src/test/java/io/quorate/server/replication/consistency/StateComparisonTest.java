@@ -52,14 +52,14 @@ class StateComparisonTest {
   private final class Member {
     final LocalState state = new LocalState(Runnable::run);
     final Engine engine;
-    final ScrubSnapshot snapshot;
+    final ScrubParticipant snapshot;
     String wrong = "";
 
     Member(String name) {
       engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
       state.onOpened(engine);
       snapshot =
-          new ScrubSnapshot(
+          new ScrubParticipant(
               state,
               reason -> {
                 wrong = reason;

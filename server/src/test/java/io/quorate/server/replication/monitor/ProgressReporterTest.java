@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ProgressReporterTest {
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
+  private final AtomicLong nanos =
+      new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 3);
   private final FakePeerTransport transport = new FakePeerTransport();
   private long index = 5;

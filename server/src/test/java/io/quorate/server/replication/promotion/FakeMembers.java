@@ -73,7 +73,7 @@ final class FakeMembers implements AutoCloseable {
       String address, PromotionStepRequest request, Duration timeout) {
     Member recipient =
         all.stream().filter(member -> member.address.grpc().equals(address)).findAny().get();
-    if (recipient.frozen && timeout.compareTo(PromotionRpc.BUSY_TIMEOUT) > 0) {
+    if (recipient.frozen && timeout.compareTo(PromotionRpcClient.BUSY_TIMEOUT) > 0) {
       return new CompletableFuture<PromotionStepReply>()
           .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -55,7 +55,7 @@ class CheckpointInstallerTest {
     sender =
         new SendingNode(
             temp.resolve("sender"),
-            new StateCheckpoints(
+            new EngineCheckpointFactory(
                 (directory, member) -> Checkpoint.create(senderStore, directory),
                 (directory, member) -> List.of()),
             TransferConfig.DEFAULT);
@@ -90,8 +90,8 @@ class CheckpointInstallerTest {
   }
 
   /**
-   * Opens the state directory as startup would, asserts that exactly one copy of the state
-   * remains, and returns that copy's label ("old" or "new").
+   * Opens the state directory as startup would, asserts that exactly one copy of the state remains,
+   * and returns that copy's label ("old" or "new").
    */
   private String recover() throws IOException {
     try (RocksStore store = state.open(StoreOptions.SMALL);
@@ -111,7 +111,7 @@ class CheckpointInstallerTest {
     Path good = Files.writeString(temp.resolve("words-7-_0.cfs"), "index");
     Path lost = temp.resolve("vectors-7-_0.cfs");
     var factory =
-        new StateCheckpoints(
+        new EngineCheckpointFactory(
             (directory, member) -> Checkpoint.create(senderStore, directory),
             (into, member) -> List.of(List.of(good, lost), List.of(good)));
     assertEquals(

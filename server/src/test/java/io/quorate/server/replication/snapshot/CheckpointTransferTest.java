@@ -396,7 +396,7 @@ class CheckpointTransferTest {
               1, TermIndex.NONE, List.of(new ManifestFile("huge", 1L << 30, 0)));
         };
     try (SendingNode node = new SendingNode(temp.resolve("huge"), huge, CONFIG)) {
-      CheckpointSource client = node.client("c");
+      CheckpointDownloadClient client = node.client("c");
       Manifest manifest = client.open(node.address(), SendingNode.GROUP);
       try (ChunkStream stream = client.read(node.address(), manifest.id(), "huge", 0)) {
         assertTrue(stream.next().isPresent());
@@ -413,7 +413,7 @@ class CheckpointTransferTest {
 
   @Test
   void rejectsPathTraversalInFileNames() throws Exception {
-    CheckpointSource client = sender.client("b");
+    CheckpointDownloadClient client = sender.client("b");
     Manifest manifest = client.open(sender.address(), SendingNode.GROUP);
     Files.writeString(temp.resolve("sender/secret"), "secret");
     for (String name :

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Wraps a checkpoint source to inject a fault after a given number of bytes. Also records the
  * offset at which each read started.
  */
-final class FaultySource implements CheckpointSource {
+final class FaultySource implements CheckpointDownloadClient {
   /**
    * Intercepts the chunk that crosses the byte threshold, and returns the chunk to deliver instead.
    */
@@ -21,7 +21,7 @@ final class FaultySource implements CheckpointSource {
     Chunk apply(Chunk chunk) throws IOException;
   }
 
-  private final CheckpointSource source;
+  private final CheckpointDownloadClient source;
   private final AtomicLong bytes = new AtomicLong();
   private volatile long threshold = Long.MAX_VALUE;
   private volatile Fault fault = chunk -> chunk;
@@ -29,7 +29,7 @@ final class FaultySource implements CheckpointSource {
   /** All reads so far, each formatted as {@code file@offset}. */
   final List<String> reads = Collections.synchronizedList(new ArrayList<>());
 
-  FaultySource(CheckpointSource source) {
+  FaultySource(CheckpointDownloadClient source) {
     this.source = source;
   }
 

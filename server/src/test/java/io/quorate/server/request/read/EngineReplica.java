@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * A {@link StateAccess} for tests, backed by a real storage engine. The test applies log entries
- * to the engine directly, without Raft.
+ * A {@link StateAccess} for tests, backed by a real storage engine. The test applies log entries to
+ * the engine directly, without Raft.
  */
 public final class EngineReplica implements StateAccess, AutoCloseable {
   volatile long generation = 1;

@@ -56,13 +56,13 @@ class ReadServiceTest {
   private final List<CorruptStateException> corruptions =
       Collections.synchronizedList(new ArrayList<>());
   private EngineReplica replica;
-  private ReadIndex readIndex;
+  private LeaderReadIndex readIndex;
   private ReadService service;
 
   @BeforeEach
   void open() {
     replica = new EngineReplica(directory);
-    readIndex = new ReadIndex(group, transport, nanos::get);
+    readIndex = new LeaderReadIndex(group, transport, nanos::get);
     service =
         new ReadService(
             group,

@@ -63,7 +63,7 @@ class ScanTest {
         node,
         replica,
         transport,
-        new ReadIndex(node, transport, nanos::get),
+        new LeaderReadIndex(node, transport, nanos::get),
         new LeaderChangeNotifier(node),
         "n1",
         LIMITS,
@@ -150,7 +150,7 @@ class ScanTest {
   void retriesOfASlowScanDoNotBlockOtherScans() throws InterruptedException {
     var scan = range("", "").setLimit(3).setPin(true);
     scan.setPage(read(scan).join().getScan().getNextPage());
-    CursorTable.Pin pin =
+    ScanCursorTable.Pin pin =
         service.cursors.find(
             PageToken.decode(scan.getPage(), ScanRange.of(group.groupId, scan.build())));
     var slow = new CompletableFuture<Void>();

@@ -60,9 +60,9 @@ class EarlyAckPolicyTest {
   }
 
   /**
-   * A client session must stay expired even if a later log entry has an earlier timestamp. This
-   * can happen because a newly elected leader reuses the timestamp of the last applied entry until
-   * it is ready to serve.
+   * A client session must stay expired even if a later log entry has an earlier timestamp. This can
+   * happen because a newly elected leader reuses the timestamp of the last applied entry until it
+   * is ready to serve.
    */
   @Test
   void aSessionExpiredByAnInFlightEntryStaysExpired() {

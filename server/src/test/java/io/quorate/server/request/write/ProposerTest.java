@@ -28,7 +28,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
 import io.quorate.server.request.write.Proposer.ProposalResult;
 import io.quorate.server.transport.peer.FakeGroup;
-import io.quorate.server.transport.rpc.Futures;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -234,7 +234,7 @@ class ProposerTest {
   void completesForwardedAndLocalWritesWhileReadsWaitForTheDisk() throws InterruptedException {
     group.becomeLeader(2);
     var reads = new ColdReads();
-    Proposer.Item forwarded = put(Futures.eventLoop());
+    Proposer.Item forwarded = put(AsyncCalls.eventLoop());
     proposer.propose(List.of(forwarded));
     forwarded.future.join();
     proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();

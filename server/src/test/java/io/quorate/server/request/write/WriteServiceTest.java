@@ -61,7 +61,7 @@ class WriteServiceTest {
       new WriteService(
           group,
           proposer,
-          new WriteConcerns(group, new ReplicationTracker(Runnable::run), id -> false),
+          new WriteConcernWaiter(group, new ReplicationTracker(Runnable::run), id -> false),
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),

@@ -473,7 +473,8 @@ class DataDirectoryTest {
         Files.readString(temp.resolve("data/node.json"))
             .replace("\"peers\"", epochHistoryJson + "\"peers\"");
 
-    NodeRecord record = NodeRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
+    NodeIdentityRecord record =
+        NodeIdentityRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
 
     EpochHistory read = requireNonNull(requireNonNull(record.formed()).lineage());
     assertFalse(read.modeRecorded());

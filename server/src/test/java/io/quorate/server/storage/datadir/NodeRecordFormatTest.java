@@ -35,7 +35,7 @@ class NodeRecordFormatTest {
           "promised": {"epoch": 4, "id": "epoch-4"}
         }
         """;
-    byte[] written = NodeRecord.parse(stored.getBytes(UTF_8), "node.json").toJson();
+    byte[] written = NodeIdentityRecord.parse(stored.getBytes(UTF_8), "node.json").toJson();
     var json = new ObjectMapper();
     assertEquals(json.readTree(stored), json.readTree(written));
   }

@@ -163,8 +163,8 @@ class AnalyzerVersionsTest {
   }
 
   /**
-   * The expected digest and directory name were recorded before text analyzers were versioned.
-   * They must not change for existing collections.
+   * The expected digest and directory name were recorded before text analyzers were versioned. They
+   * must not change for existing collections.
    */
   @Test
   void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {

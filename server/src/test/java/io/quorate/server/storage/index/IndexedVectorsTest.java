@@ -198,9 +198,7 @@ class IndexedVectorsTest {
         crowd.add(document("crowd" + i, randomVector(random, 0, 1)));
         far.add(document("far" + i, randomVector(random, 50, 1e-4f)));
       }
-      put(
-          engine,
-          List.of(document("first", randomVector(random, 1 << 16, 1))));
+      put(engine, List.of(document("first", randomVector(random, 1 << 16, 1))));
       try (var first = engine.view();
           var index = index(first)) {
         catchUp(index, first);

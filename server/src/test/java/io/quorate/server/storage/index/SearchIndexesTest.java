@@ -173,7 +173,7 @@ class SearchIndexesTest {
    * documents stays the same, because a smaller collection would not be indexed.
    *
    * @return the ID of a deleted document that is still in the stale index. Its vector is far from
-   * the newly written ones, so searches near those do not fall back to brute force
+   *     the newly written ones, so searches near those do not fall back to brute force
    */
   private String createStaleIndex() {
     String deleted;

@@ -18,8 +18,8 @@ import org.apache.lucene.store.ByteBuffersDirectory;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pins the terms that each text analyzer version produces. If a library upgrade changes them, a
- * new analyzer version is required (design 043).
+ * Pins the terms that each text analyzer version produces. If a library upgrade changes them, a new
+ * analyzer version is required (design 043).
  */
 class TextAnalyzerTest {
   private static final String TEXT =

@@ -52,8 +52,8 @@ class LocalStateTest {
   }
 
   /**
-   * Installing a snapshot closes the storage engine, possibly while a status request or a metric
-   * is querying it.
+   * Installing a snapshot closes the storage engine, possibly while a status request or a metric is
+   * querying it.
    */
   @Test
   void isUnavailableWhenTheEngineClosesDuringAQuery() {

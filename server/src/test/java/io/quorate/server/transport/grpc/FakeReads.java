@@ -17,9 +17,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A fake read API. Every key has a value of {@code valueBytes} bytes, and every scan returns
- * {@code pages} pages of that size. Reads do not complete until the test completes the future
- * {@code gate}.
+ * A fake read API. Every key has a value of {@code valueBytes} bytes, and every scan returns {@code
+ * pages} pages of that size. Reads do not complete until the test completes the future {@code
+ * gate}.
  */
 final class FakeReads implements ReadApi {
   final AtomicInteger served = new AtomicInteger();

@@ -17,8 +17,8 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.GroupIdentities;
-import io.quorate.server.transport.rpc.GroupHeader;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -38,11 +38,11 @@ class GroupHeaderTest {
   }
 
   private Error rejectionFor(GroupIdentity caller) {
-    Channel channel = GroupHeader.attach(server.channel, caller);
+    Channel channel = GroupIdentityInterceptor.attach(server.channel, caller);
     var stub = KvGrpc.newBlockingStub(channel);
     var failure =
         assertThrows(StatusRuntimeException.class, () -> stub.write(TestGrpcServer.put(1, 1)));
-    return StatusMapper.fromStatus(failure).error();
+    return GrpcErrorMapper.fromStatus(failure).error();
   }
 
   @Test
@@ -54,16 +54,17 @@ class GroupHeaderTest {
             MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>()));
     KvGrpc.newBlockingStub(capturing).write(TestGrpcServer.put(1, 1));
     assertNull(
-        headers.get().get(GroupHeader.KEY), "no header is expected before the identity is set");
+        headers.get().get(GroupIdentityInterceptor.KEY),
+        "no header is expected before the identity is set");
     server.grpcServer.setGroupIdentity(OWN_GROUP);
     KvGrpc.newBlockingStub(capturing).write(TestGrpcServer.put(2, 1));
-    assertEquals(OWN_GROUP, headers.get().get(GroupHeader.KEY));
+    assertEquals(OWN_GROUP, headers.get().get(GroupIdentityInterceptor.KEY));
     headers.set(new Metadata());
     var client = new TestGrpcServer.Client();
     KvGrpc.newStub(capturing).stream(client);
     client.receiveAll();
     await().until(() -> !client.topologies().isEmpty());
-    assertEquals(OWN_GROUP, headers.get().get(GroupHeader.KEY));
+    assertEquals(OWN_GROUP, headers.get().get(GroupIdentityInterceptor.KEY));
   }
 
   @Test
@@ -77,15 +78,15 @@ class GroupHeaderTest {
         error.getMessage().contains("00000000000a") && error.getMessage().contains("00000000000b"),
         error.getMessage());
     var client = new TestGrpcServer.Client();
-    KvGrpc.newStub(GroupHeader.attach(server.channel, OTHER_GROUP)).stream(client);
+    KvGrpc.newStub(GroupIdentityInterceptor.attach(server.channel, OTHER_GROUP)).stream(client);
     client.receiveAll();
     await().until(() -> client.failure != null);
     assertEquals(
         ErrorCode.WRONG_CLUSTER,
-        StatusMapper.fromStatus(Objects.requireNonNull(client.failure)).error().getCode());
+        GrpcErrorMapper.fromStatus(Objects.requireNonNull(client.failure)).error().getCode());
     assertEquals(0, server.writes.pending.size());
     server.writes.paused = false;
-    KvGrpc.newBlockingStub(GroupHeader.attach(server.channel, OWN_GROUP))
+    KvGrpc.newBlockingStub(GroupIdentityInterceptor.attach(server.channel, OWN_GROUP))
         .write(TestGrpcServer.put(1, 1));
     server.blocking().write(TestGrpcServer.put(2, 1)); // no header, like older clients
   }
@@ -96,7 +97,7 @@ class GroupHeaderTest {
     GroupIdentity later = OWN_GROUP.toBuilder().setEpoch(OWN_GROUP.getEpoch() + 1).build();
     assertEquals(ErrorCode.EPOCH_CHANGED, rejectionFor(later).getCode());
     server.grpcServer.setGroupIdentity(later);
-    KvGrpc.newBlockingStub(GroupHeader.attach(server.channel, OWN_GROUP))
+    KvGrpc.newBlockingStub(GroupIdentityInterceptor.attach(server.channel, OWN_GROUP))
         .write(TestGrpcServer.put(1, 1));
   }
 
@@ -112,6 +113,6 @@ class GroupHeaderTest {
                 server.channel, MetadataUtils.newAttachHeadersInterceptor(malformed)));
     var failure =
         assertThrows(StatusRuntimeException.class, () -> stub.write(TestGrpcServer.put(1, 1)));
-    assertEquals(ErrorCode.INVALID_ARGUMENT, StatusMapper.fromStatus(failure).error().getCode());
+    assertEquals(ErrorCode.INVALID_ARGUMENT, GrpcErrorMapper.fromStatus(failure).error().getCode());
   }
 }

@@ -42,7 +42,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.ColdReads;
 import io.quorate.server.config.ReplicationConfigurator;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -105,7 +105,7 @@ class GrpcServerTest {
               StatusRuntimeException.class,
               () -> cluster.status(StatusRequest.getDefaultInstance()));
       assertEquals(Status.Code.UNAVAILABLE, early.getStatus().getCode());
-      var error = StatusMapper.fromStatus(early).error();
+      var error = GrpcErrorMapper.fromStatus(early).error();
       assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
       assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
       assertEquals("this node is starting", error.getMessage());
@@ -116,7 +116,7 @@ class GrpcServerTest {
           assertThrows(
               StatusRuntimeException.class,
               () -> cluster.removeNode(NodeRequest.getDefaultInstance()));
-      assertEquals(ErrorCode.REFUSED, StatusMapper.fromStatus(rejected).error().getCode());
+      assertEquals(ErrorCode.REFUSED, GrpcErrorMapper.fromStatus(rejected).error().getCode());
     }
   }
 

@@ -16,7 +16,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +43,7 @@ class KvServiceTest {
               StatusRuntimeException.class,
               () -> server.blocking().write(TestGrpcServer.put(1, TestGrpcServer.VALUE_BYTES + 1)));
       assertEquals(Status.Code.INVALID_ARGUMENT, failure.getStatus().getCode());
-      RequestException decoded = StatusMapper.fromStatus(failure);
+      RequestException decoded = GrpcErrorMapper.fromStatus(failure);
       assertEquals(ErrorCode.TOO_LARGE, decoded.error().getCode());
       assertEquals(Outcome.NOT_APPLIED, decoded.error().getOutcome());
       assertEquals("n1", decoded.error().getNode());
@@ -64,7 +64,7 @@ class KvServiceTest {
                       .blocking()
                       .write(TestGrpcServer.put(1, TestGrpcServer.MESSAGE_BYTES + (1 << 20))));
       assertEquals(Status.Code.RESOURCE_EXHAUSTED, failure.getStatus().getCode());
-      assertEquals(ErrorCode.TOO_LARGE, StatusMapper.fromStatus(failure).error().getCode());
+      assertEquals(ErrorCode.TOO_LARGE, GrpcErrorMapper.fromStatus(failure).error().getCode());
     }
   }
 
@@ -167,7 +167,7 @@ class KvServiceTest {
   }
 
   private static ErrorCode code(Throwable failure) {
-    return StatusMapper.fromStatus(failure).error().getCode();
+    return GrpcErrorMapper.fromStatus(failure).error().getCode();
   }
 
   private static SlowReader scan(TestGrpcServer server) {

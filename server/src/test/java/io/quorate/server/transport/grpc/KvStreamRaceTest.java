@@ -7,7 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.server.api.Caller;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -59,7 +59,7 @@ class KvStreamRaceTest {
             new FakeWrites(),
             new FakeReads(),
             topology,
-            new StatusMapper("n1"),
+            new GrpcErrorMapper("n1"),
             closed -> {});
     stream.open();
     loop.execute(transport.ready);

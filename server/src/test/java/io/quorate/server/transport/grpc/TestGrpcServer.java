@@ -18,7 +18,7 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test fixture that runs a real gRPC server with fake read and write APIs on a loopback port,
- * and provides a client channel to that server.
+ * A test fixture that runs a real gRPC server with fake read and write APIs on a loopback port, and
+ * provides a client channel to that server.
  */
 final class TestGrpcServer implements AutoCloseable {
   static final int VALUE_BYTES = 1000;
@@ -36,7 +36,7 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeWrites writes = new FakeWrites();
   final FakeReads reads = new FakeReads();
   final FakeTopology topology = new FakeTopology();
-  final StatusMapper errors = new StatusMapper("n1");
+  final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
   final KvService kv;
   final GrpcServer grpcServer = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
   final ManagedChannel channel;

@@ -2,7 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.server.api.ClusterApi;
-import io.quorate.status.DerivedStatus;
+import io.quorate.status.ClusterStatusSummarizer;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,7 +20,7 @@ final class FakeCluster {
                 throw new AssertionError("unexpected call to " + method);
               }
               return CompletableFuture.completedFuture(
-                  DerivedStatus.addTo(status.toBuilder()).build());
+                  ClusterStatusSummarizer.addTo(status.toBuilder()).build());
             });
   }
 }

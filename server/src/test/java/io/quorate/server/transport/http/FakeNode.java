@@ -6,7 +6,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationConfigurator;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class FakeNode implements NodeHealth {
     HttpServer server =
         new HttpServer(
             config,
-            new StatusMapper("n1"),
+            new GrpcErrorMapper("n1"),
             () -> "n1 is waiting for its peers",
             new FakeNode(),
             () -> "quorate_raft_term 3\n",
@@ -51,8 +51,8 @@ final class FakeNode implements NodeHealth {
   }
 
   /**
-   * Simulates a request to promote another node to primary in place of n1. A request to promote
-   * the node n9 is rejected.
+   * Simulates a request to promote another node to primary in place of n1. A request to promote the
+   * node n9 is rejected.
    */
   static PromotionReply promote(PromotionRequest request) {
     if (request.getNode().equals("n9")) {

@@ -11,7 +11,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.StartupException;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -38,7 +38,7 @@ class HttpServerTest {
   private final HttpServer server =
       new HttpServer(
           FakeNode.config(0, FakeNode.NO_TOKEN),
-          new StatusMapper("n1"),
+          new GrpcErrorMapper("n1"),
           () -> "n1 is starting",
           health,
           () -> "quorate_raft_term 3\n",
@@ -249,7 +249,7 @@ class HttpServerTest {
     HttpServer second =
         new HttpServer(
             FakeNode.config(server.port(), FakeNode.NO_TOKEN),
-            new StatusMapper("n2"),
+            new GrpcErrorMapper("n2"),
             () -> "n2 is starting",
             health,
             () -> "",

@@ -176,8 +176,8 @@ class KeyRoutesTest {
   }
 
   /**
-   * An HTTP status code must not imply that a write had no effect unless the server is certain
-   * that the write was not applied.
+   * An HTTP status code must not imply that a write had no effect unless the server is certain that
+   * the write was not applied.
    */
   @Test
   void errorsReportTheOutcomeOfTheWrite() throws Exception {
@@ -380,7 +380,7 @@ class KeyRoutesTest {
   @Test
   void retriesStopBeforeTheDeadlineWithTheKnownOutcome() {
     keys.failure = RequestException.unavailable("no leader");
-    var requests = new KvRequests(() -> new KvApi(keys, keys), () -> true);
+    var requests = new KvRequestExecutor(() -> new KvApi(keys, keys), () -> true);
     var context = RequestContext.internal(Duration.ofMillis(1200));
     var write = requests.write(Operation.newBuilder(), null, context);
     assertEquals(keys.failure, assertThrows(CompletionException.class, write::join).getCause());

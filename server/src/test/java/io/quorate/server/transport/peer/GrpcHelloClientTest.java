@@ -19,7 +19,7 @@ import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.StatusMapper;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -62,7 +62,7 @@ class GrpcHelloClientTest {
                       StepDownRequest request, StreamObserver<LeaderChange> reply) {
                     if (request.getForwarded()) {
                       reply.onError(
-                          new StatusMapper("n2")
+                          new GrpcErrorMapper("n2")
                               .toStatus(RequestException.refused("no member can become leader")));
                       return;
                     }

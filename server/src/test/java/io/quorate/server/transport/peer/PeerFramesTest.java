@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
  * and protocol version.
  */
 class PeerFramesTest {
-  private static final PeerFrameIdentity OWN_GROUP = PeerFrameIdentity.of(FakeGroup.GROUP);
-  private static final PeerFrameIdentity OTHER_GROUP =
-      PeerFrameIdentity.of("00000000-0000-0000-0000-000000000001");
+  private static final PeerFrameHeaderCodec OWN_GROUP = PeerFrameHeaderCodec.of(FakeGroup.GROUP);
+  private static final PeerFrameHeaderCodec OTHER_GROUP =
+      PeerFrameHeaderCodec.of("00000000-0000-0000-0000-000000000001");
 
   private final TestPeerServer server =
       new TestPeerServer(new FakeGroup("b", "a", "b").becomeLeader(7));

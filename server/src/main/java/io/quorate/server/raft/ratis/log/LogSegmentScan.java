@@ -108,9 +108,9 @@ final class LogSegmentScan {
   }
 
   /**
-   * Returns an upper bound on the term and index of the entries that a log segment contained
-   * before any damage. The index is {@link VoteRestriction#UNKNOWN_INDEX} if the segment was still
-   * open for writing and ends in an unknown number of damaged records.
+   * Returns an upper bound on the term and index of the entries that a log segment contained before
+   * any damage. The index is {@link VoteRestriction#UNKNOWN_INDEX} if the segment was still open
+   * for writing and ends in an unknown number of damaged records.
    *
    * @param currentTerm the term in {@code raft-meta}, which is assumed if no record can be read
    */

@@ -28,8 +28,8 @@ public record LogSummary(long first, TermIndex last, long term, Optional<TornRec
 
   /**
    * Returns whether the log can be replayed without a gap onto a state machine that has durably
-   * applied the given index. If not, the caller must fetch a snapshot, because Ratis would wait
-   * for the missing entries indefinitely.
+   * applied the given index. If not, the caller must fetch a snapshot, because Ratis would wait for
+   * the missing entries indefinitely.
    */
   public boolean canReplayFrom(long durableIndex) {
     return isEmpty() || first <= durableIndex + 1;

@@ -15,8 +15,8 @@ import java.util.Optional;
  * Restricts the voting of a node that has lost part of its Raft log to corruption.
  *
  * <p>The node may have acknowledged entries up to {@code position}. Until its log reaches that
- * position again, the node does not start elections, and votes only for candidates whose logs
- * reach that position. This preserves leader completeness (Raft dissertation, section 3.6.1). The
+ * position again, the node does not start elections, and votes only for candidates whose logs reach
+ * that position. This preserves leader completeness (Raft dissertation, section 3.6.1). The
  * restriction is stored in the file {@code vote-floor} next to the log.
  *
  * @param epoch the epoch (the tenure of a primary) in which the damage was found

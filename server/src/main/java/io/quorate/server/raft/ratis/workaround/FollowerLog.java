@@ -8,7 +8,10 @@ import org.apache.ratis.server.raftlog.segmented.LogBarrier;
 import org.apache.ratis.util.DataQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The view of the local Raft log that {@link DurableAppends} needs to verify acknowledgments. */
+/**
+ * The view of the local Raft log that {@link DurableAppendInterceptor} needs to verify
+ * acknowledgments.
+ */
 public interface FollowerLog {
   /** Returns the index that follows the last entry, whether or not that entry is on disk. */
   long nextIndex();

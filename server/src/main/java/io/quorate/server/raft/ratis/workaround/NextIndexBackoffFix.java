@@ -9,11 +9,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Speeds up recovery from a log mismatch by having the follower ask the leader to resend
- * everything after the follower's commit index. In Ratis 3.3.0, each rejection moves the leader's
- * next index back by only one entry, even into the range that the follower's snapshot covers. The
- * leader pauses after each rejection, so it would walk back through the log at ten entries per
- * second while the follower receives nothing.
+ * Speeds up recovery from a log mismatch by having the follower ask the leader to resend everything
+ * after the follower's commit index. In Ratis 3.3.0, each rejection moves the leader's next index
+ * back by only one entry, even into the range that the follower's snapshot covers. The leader
+ * pauses after each rejection, so it would walk back through the log at ten entries per second
+ * while the follower receives nothing.
  *
  * <p>No upstream issue is known. Tested by {@code NextIndexBackoffFixTest} and {@code
  * FollowerMismatchTest}.
@@ -45,8 +45,8 @@ public final class NextIndexBackoffFix implements ServerInterceptor {
 
   /**
    * Rewrites a follower's AppendEntries rejection so that the leader resends everything after the
-   * follower's commit index. Returns the reply unchanged if the follower's log is merely too
-   * short, rather than conflicting.
+   * follower's commit index. Returns the reply unchanged if the follower's log is merely too short,
+   * rather than conflicting.
    */
   static AppendEntriesReplyProto corrected(AppendEntriesReplyProto reply, long logNextIndex) {
     return reply.getNextIndex() < logNextIndex || reply.getNextIndex() <= reply.getFollowerCommit()

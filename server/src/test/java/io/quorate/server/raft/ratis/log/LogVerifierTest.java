@@ -307,9 +307,8 @@ class LogVerifierTest {
   }
 
   /**
-   * After any damage, recovery must either keep the whole log or record a position at or beyond
-   * the log's original end. The node's voting is restricted until its log reaches that position
-   * again.
+   * After any damage, recovery must either keep the whole log or record a position at or beyond the
+   * log's original end. The node's voting is restricted until its log reaches that position again.
    */
   @Test
   void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {

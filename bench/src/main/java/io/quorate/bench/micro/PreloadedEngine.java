@@ -1,0 +1,102 @@
+package io.quorate.bench.micro;
+
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.Result;
+import io.quorate.command.SessionOperation;
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A storage engine in a temporary directory, preloaded with all benchmark keys and one client
+ * session. A background thread flushes the engine to disk, as the server's {@code StateFlusher}
+ * does.
+ */
+final class PreloadedEngine implements AutoCloseable {
+  static final long TERM = 1;
+  private static final int LOAD_BATCH_SIZE = 250;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  private final TemporaryDirectory directory = TemporaryDirectory.create();
+  private final Engine engine = Engine.open(directory.path(), ServerDefaults.store());
+  private final long sessionId;
+  private final PeriodicTask flusher;
+  private long index;
+  private long lastFlushNanos = System.nanoTime(); // confined to the flusher thread
+
+  PreloadedEngine(PutGenerator puts) {
+    sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();
+    for (var key = 0; key < PutGenerator.KEYS; key += LOAD_BATCH_SIZE) {
+      var chunk =
+          IntStream.range(key, key + LOAD_BATCH_SIZE)
+              .mapToObj(puts::to)
+              .map(ProposedCommand::of)
+              .toList();
+      var _ = apply(entry(chunk));
+    }
+    engine.flush();
+    flusher = new PeriodicTask("quorate-flusher", POLL_INTERVAL, this::flushIfDue);
+  }
+
+  private void flushIfDue() {
+    var settings = ServerDefaults.CONFIG.state();
+    if (engine.unflushedBytes() >= settings.flushBytes()
+        || System.nanoTime() - lastFlushNanos >= settings.flushInterval().toNanos()) {
+      engine.flush();
+      lastFlushNanos = System.nanoTime();
+    }
+  }
+
+  long sessionId() {
+    return sessionId;
+  }
+
+  Result apply(Command command) {
+    return apply(entry(List.of(ProposedCommand.of(command)))).getFirst().result();
+  }
+
+  List<AppliedCommand> apply(Entry entry) {
+    return engine.apply(TERM, ++index, entry);
+  }
+
+  private static Entry entry(List<ProposedCommand> commands) {
+    return new Entry(EntryBatcher.TIME_MS, EntryBatcher.TIME_MS, commands);
+  }
+
+  @Override
+  public void close() {
+    flusher.close();
+    engine.close();
+    directory.close();
+  }
+
+  /** A temporary directory that is deleted recursively on close. */
+  private record TemporaryDirectory(Path path) implements AutoCloseable {
+    static TemporaryDirectory create() {
+      try {
+        return new TemporaryDirectory(Files.createTempDirectory("quorate-micro"));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void close() {
+      try {
+        DurableFiles.deleteTree(path);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.quorate.bench.turns;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A store to benchmark. Closing it stops only the processes that it started. Not thread-safe. */
+public interface BenchmarkedStore extends AutoCloseable {
+  /** Returns the name used in options and reports. */
+  String name();
+
+  /**
+   * Starts three nodes that fsync writes before acknowledging them and keep their data in {@code
+   * directory}. Blocks until the cluster accepts writes.
+   *
+   * @throws AssertionError if the cluster does not become writable
+   */
+  void start(Path directory) throws IOException, InterruptedException;
+
+  /** Returns the version of the running store. */
+  String version() throws IOException, InterruptedException;
+
+  /** Opens a load driver for a benchmark case. */
+  LoadDriver loadDriver(BenchmarkCase row) throws IOException, InterruptedException;
+
+  /** Returns whether the server is JIT-compiled and therefore needs the full warm-up. */
+  default boolean isJitCompiled() {
+    return true;
+  }
+
+  /** Returns the processes of the store's nodes. */
+  List<ProcessHandle> processes();
+
+  /**
+   * Throws {@link AssertionError} if a node has exited. The message includes the last lines of that
+   * node's log.
+   */
+  void requireAlive();
+
+  @Override
+  void close();
+}

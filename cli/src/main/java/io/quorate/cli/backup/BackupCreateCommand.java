@@ -1,0 +1,146 @@
+package io.quorate.cli.backup;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.NodeStatus;
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.DurationFormat;
+import io.quorate.server.backup.BackupJob;
+import io.quorate.server.backup.BackupManifest;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import java.time.Duration;
+import java.util.Comparator;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code quorate backup create}. */
+@Command(
+    name = "create",
+    description = {
+      "Backs up a node's data to a repository while the cluster stays online.",
+      "Backups are incremental: files that are already in the repository are not copied again. A"
+          + " backup is complete only after it has been reopened and the digest of its records"
+          + " matches the cluster's digest."
+    },
+    footer = {"", "Example:", "  quorate backup create /mnt/backups"})
+final class BackupCreateCommand extends ClientCommand {
+  private static final String REPLICA = "replica";
+
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
+
+  @Option(
+      names = "--from",
+      paramLabel = "NODE",
+      description =
+          "Node to back up. The default, replica, prefers the replica used for the previous backup"
+              + " if it is healthy, because most of its files are already in the repository.")
+  private String from = REPLICA;
+
+  @Option(
+      names = "--change-key",
+      description =
+          "Makes the given --key-file, or no encryption, the repository's new setting. Without this"
+              + " option a key mismatch is rejected. Existing backups keep their keys.")
+  private boolean changeKey;
+
+  @Option(
+      names = "--max-rate",
+      paramLabel = "MIB",
+      description =
+          "Limits copying, storing and verifying to this many MiB per second in total; 0 means no"
+              + " limit (default: ${DEFAULT-VALUE}).")
+  private int maxRate = NodeConfig.Backup.DEFAULT_MIB_PER_SECOND;
+
+  @Override
+  protected int run(QuorateClient client) throws Exception {
+    if (maxRate < 0) throw usage("--max-rate must not be negative; found " + maxRate);
+    var startedAt = System.nanoTime();
+    var status = client.admin().status();
+    try (var progress = new BackupProgressPrinter(terminal());
+        var source = new BackupSnapshotDownloader()) {
+      var backups = repository.open(progress);
+      var node = selectNode(status, backups);
+      var result =
+          new BackupJob(
+                  backups, source, new BackupJob.Options(false, changeKey, (long) maxRate << 20))
+              .run(
+                  new BackupJob.Source(
+                      status.cluster(),
+                      status.groupId(),
+                      node.name(),
+                      node.address(),
+                      // If the node serves reads, back it up at the cluster's commit index, so
+                      // that the backup contains every write acknowledged so far.
+                      node.progress().servesReads()
+                          ? status.commitIndex()
+                          : node.raft().appliedIndex()));
+      progress.clear();
+      report(result, Duration.ofNanos(System.nanoTime() - startedAt));
+      return ExitCode.OK;
+    }
+  }
+
+  private NodeStatus selectNode(ClusterStatus status, BackupStore backups) throws Exception {
+    if (!from.equals(REPLICA)) {
+      return status.nodes().stream()
+          .filter(node -> node.name().equals(from))
+          .findFirst()
+          .orElseThrow(
+              () ->
+                  CommandFailure.failed(
+                      "node '%s' not found; the nodes are %s"
+                          .formatted(
+                              from, status.nodes().stream().map(NodeStatus::name).toList())));
+    }
+    var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
+    var previousNode = last.map(BackupManifest::node).orElse("");
+    return status.nodes().stream()
+        .filter(node -> node.reachable() && node.state() == NodeStatus.State.RUNNING)
+        .filter(node -> node.role() != NodeStatus.Role.WITNESS) // a witness stores no data
+        .min(
+            Comparator.comparing((NodeStatus node) -> status.isLeader(node.name()))
+                .thenComparing(node -> !node.progress().servesReads())
+                .thenComparing(node -> !node.name().equals(previousNode))
+                .thenComparingLong(node -> node.progress().lag().entries().orElse(Long.MAX_VALUE))
+                .thenComparing(NodeStatus::name))
+        .orElseThrow(
+            () ->
+                CommandFailure.of(
+                    ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node is available to back up"));
+  }
+
+  private void report(BackupJob.Result result, Duration elapsed) {
+    var backup = result.backup();
+    if (output().json()) {
+      output()
+          .document(
+              BackupJson.of(backup)
+                  .add("copied_bytes", result.copiedBytes())
+                  .add("took_ms", elapsed.toMillis()));
+      return;
+    }
+    output()
+        .line(
+            "Backup %s of %s created and verified in %s: %s and %s at index %d, digest %s."
+                .formatted(
+                    backup.id(),
+                    backup.node(),
+                    DurationFormat.of(elapsed),
+                    Plural.of(backup.keys(), "key"),
+                    Plural.of(backup.documents(), "document"),
+                    backup.index(),
+                    backup.digest()));
+    output()
+        .line(
+            "Total size %s, of which %s was newly copied."
+                .formatted(
+                    BackupProgressPrinter.formatSize(backup.sizeBytes()),
+                    BackupProgressPrinter.formatSize(result.copiedBytes())));
+  }
+}

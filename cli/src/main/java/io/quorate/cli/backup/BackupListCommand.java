@@ -1,0 +1,86 @@
+package io.quorate.cli.backup;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.Subcommand;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.CatalogEntry;
+import io.quorate.server.backup.ProgressListener;
+import java.io.IOException;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code quorate backup list}. */
+@Command(
+    name = "list",
+    description = {
+      "Lists the backups in a repository, newest first, and checks that their files exist.",
+      "A backup is abandoned if a restore or a forced promotion left it off the current timeline.",
+      "Backups from before a key change have the state 'other key' and are not checked.",
+      "Exits with 3 if any other backup cannot be restored."
+    },
+    footer = {"", "Example:", "  quorate backup list /mnt/backups"})
+final class BackupListCommand extends Subcommand {
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
+
+  @Override
+  public Integer call() throws IOException {
+    var all = repository.open(ProgressListener.NONE).list().reversed();
+    if (output().json()) {
+      output().document(all.stream().map(BackupListCommand::json).toList());
+    } else if (all.isEmpty()) {
+      output().note("No backups found in " + repository + ".");
+    } else {
+      var table =
+          new Table("ID", "CREATED", "BY", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
+      all.forEach(each -> addRow(table, each));
+      output().text(table.toString());
+    }
+    var healthy = all.stream().allMatch(each -> each.isRestorable() || each.formerKey());
+    return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
+  }
+
+  private static void addRow(Table table, BackupStore.Listed listed) {
+    var backup = listed.backup();
+    var entry = listed.entry();
+    var created = entry == null ? "" : entry.time().truncatedTo(ChronoUnit.SECONDS).toString();
+    var state = listed.abandoned() ? "abandoned" : "complete";
+    var problem = listed.formerKey() ? "other key" : listed.problem();
+    if (!listed.isRestorable()) state = (listed.abandoned() ? "abandoned; " : "") + problem;
+    if (backup == null) {
+      table.row(listed.id(), created, kind(listed), "", "", "", "", "", state);
+      return;
+    }
+    table.row(
+        listed.id(),
+        created,
+        kind(listed) + (backup.user() == null ? "" : " (" + backup.user() + ")"),
+        backup.index(),
+        backup.keys(),
+        backup.documents(),
+        BackupProgressPrinter.formatSize(backup.sizeBytes()),
+        backup.node(),
+        state);
+  }
+
+  private static String kind(BackupStore.Listed listed) {
+    var entry = listed.entry();
+    return (entry == null ? CatalogEntry.Kind.UNKNOWN : entry.kind())
+        .name()
+        .toLowerCase(Locale.ROOT);
+  }
+
+  private static Json.Fields json(BackupStore.Listed listed) {
+    var backup = listed.backup();
+    return (backup == null ? Json.fields().add("id", listed.id()) : BackupJson.of(backup))
+        .add("kind", kind(listed))
+        .add("user", backup == null ? null : backup.user())
+        .add("abandoned", listed.abandoned())
+        .add("complete", listed.isRestorable())
+        .add("other_key", listed.formerKey())
+        .add("problem", listed.isRestorable() ? null : listed.problem());
+  }
+}

@@ -1,0 +1,183 @@
+package io.quorate.cli.backup;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.Subcommand;
+import io.quorate.cli.Terminal;
+import io.quorate.cli.output.Plural;
+import io.quorate.harness.text.CliCommandName;
+import io.quorate.harness.text.DurationFormat;
+import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.config.NodeConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code quorate backup restore}. */
+@Command(
+    name = "restore",
+    description = {
+      "Restores a backup into a new cluster, or into the running cluster with --in-place.",
+      "By default, restores into the empty data directory of one node. Start that node, then start"
+          + " the other nodes with empty data directories; they join the new cluster and copy its"
+          + " data.",
+      "The original cluster is not affected. To restore into a local cluster, use `quorate up"
+          + " --restore`.",
+      "With --in-place, rolls the running cluster back to one of its own backups. Every node must"
+          + " be able to access REPOSITORY at the same path or URL."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
+      "  quorate backup restore /mnt/backups --in-place --dry-run   # show what would be lost"
+    })
+final class BackupRestoreCommand extends Subcommand {
+  /**
+   * How long an in-place restore waits for the nodes to replace their data with the backup, after
+   * they have copied the backup from the repository.
+   */
+  private static final Duration IN_PLACE_TIMEOUT = Duration.ofMinutes(10);
+
+  @Mixin private RepositoryOptions repository = new RepositoryOptions();
+
+  @Mixin private BackupSelector selector = new BackupSelector();
+
+  @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the node.")
+  private @Nullable Path config;
+
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "Overrides a setting in the configuration file. May be repeated.")
+  private Map<String, String> settings = new TreeMap<>();
+
+  @Option(
+      names = {"--dry-run", "--plan"},
+      description =
+          "Verifies the backup and shows what would be restored, without changing anything.")
+  private boolean plan;
+
+  @Option(
+      names = "--in-place",
+      description = "Rolls the running cluster back to the backup. Later writes are lost.")
+  private boolean inPlace;
+
+  @Option(
+      names = "--accept-loss",
+      description = "With --in-place, confirms that writes made after the backup will be lost.")
+  private boolean acceptLoss;
+
+  @Option(
+      names = "--detached",
+      description =
+          "Leaves the repository's current timeline unchanged. Use this option for restore tests.")
+  private boolean detached;
+
+  @Override
+  public Integer call() throws IOException {
+    if (inPlace && detached) throw usage("--detached cannot be combined with --in-place");
+    return inPlace ? restoreInPlace() : restoreNewCluster();
+  }
+
+  private int restoreInPlace() throws IOException {
+    try (var client = connect();
+        var progress = new BackupProgressPrinter(terminal())) {
+      var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
+      var restore =
+          new InPlaceRestore(admin, repository.absoluteLocation(), progress, terminal(), output());
+      var backups = repository.open(progress);
+      var backup = restore.select(backups, selector);
+      if (plan) restore.plan(backups, backup);
+      else restore.run(backups, backup, acceptLoss);
+      return ExitCode.OK;
+    }
+  }
+
+  private void recordRestore(RestoreJob restore, String groupId) {
+    try {
+      if (restore.recordNewCluster(groupId)) {
+        output()
+            .note(
+                "This backup is now the latest in %s, and later ones are marked abandoned. If this was only a test, create a backup of the original cluster to undo that, and use --detached next time."
+                    .formatted(repository));
+      }
+    } catch (IOException e) {
+      warnUnrecorded(terminal(), repository.toString(), e);
+    }
+  }
+
+  /**
+   * Warns that a restore could not be recorded in the backup repository. The warning is printed
+   * even in JSON mode, because a later restore may now select the wrong backup by default.
+   */
+  static void warnUnrecorded(Terminal terminal, String repository, IOException cause) {
+    terminal
+        .err()
+        .println(
+            "warning: the restore succeeded, but could not be recorded in %s (%s). Until the restored cluster is backed up there, the repository may treat an abandoned backup as the latest."
+                .formatted(repository, cause));
+  }
+
+  private int restoreNewCluster() throws IOException {
+    var node = NodeConfig.load(config, terminal().environment(), settings);
+    var startedAt = System.nanoTime();
+    try (var progress = new BackupProgressPrinter(terminal())) {
+      var backups = repository.open(progress);
+      var backup = selector.select(backups, output());
+      var restore = new RestoreJob(backups, backup);
+      if (plan) restore.dryRun(node);
+      else {
+        var groupId = restore.into(List.of(node));
+        progress.clear();
+        if (!detached) recordRestore(restore, groupId);
+      }
+      progress.clear();
+      var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
+      var directory = node.node().dataDir();
+      if (output().json()) {
+        output()
+            .document(
+                BackupJson.of(backup)
+                    .add("data_dir", directory.toString())
+                    .add("restored", !plan)
+                    .add("took_ms", elapsed.toMillis()));
+        return ExitCode.OK;
+      }
+      output()
+          .line(
+              "%s %s of %s at index %d: %s and %s, %s, digest %s."
+                  .formatted(
+                      plan ? "Would restore" : "Restored",
+                      backup.id(),
+                      backup.cluster(),
+                      backup.index(),
+                      Plural.of(backup.keys(), "key"),
+                      Plural.of(backup.documents(), "document"),
+                      BackupProgressPrinter.formatSize(backup.sizeBytes()),
+                      backup.digest()));
+      output()
+          .line(
+              plan
+                  ? "The target directory is %s. The backup is intact; reading and verifying it took %s, and a restore takes about as long."
+                      .formatted(directory, DurationFormat.of(elapsed))
+                  : "The data was written to %s in %s. Start this node with `%s`, then start the other nodes with empty data directories."
+                      .formatted(directory, DurationFormat.of(elapsed), serverCommand()));
+      return ExitCode.OK;
+    }
+  }
+
+  /** Returns the command that starts a node with the configuration that this restore used. */
+  private String serverCommand() {
+    var command = new StringBuilder(CliCommandName.NAME + " server");
+    if (config != null) command.append(" --config ").append(config);
+    settings.forEach((key, value) -> command.append(" --set ").append(key + "=" + value));
+    return command.toString();
+  }
+}

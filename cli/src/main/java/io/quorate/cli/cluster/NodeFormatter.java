@@ -1,0 +1,34 @@
+package io.quorate.cli.cluster;
+
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.NodeStatus;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Formats node names and roles for output. An empty name means that there is no such node, for
+ * example no leader.
+ */
+final class NodeFormatter {
+  private NodeFormatter() {}
+
+  static @Nullable String orNull(String name) {
+    return name.isEmpty() ? null : name;
+  }
+
+  /**
+   * Returns the node's role for display. In primary-replica mode, the leader is shown as "primary"
+   * and a learner as "replica".
+   */
+  static String role(ClusterStatus cluster, NodeStatus node) {
+    if (cluster.mode() == ClusterStatus.Mode.CONSENSUS) return node.role().toString();
+    return switch (node.role()) {
+      case LEADER -> "primary";
+      case LEARNER -> "replica";
+      default -> node.role().toString();
+    };
+  }
+
+  static String orNone(String name) {
+    return name.isEmpty() ? "none" : name;
+  }
+}

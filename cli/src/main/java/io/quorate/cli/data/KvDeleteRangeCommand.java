@@ -1,0 +1,50 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.QuorateClient;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate kv delete-range}. */
+@Command(
+    name = "delete-range",
+    description =
+        "Deletes the keys from START (inclusive) to END (exclusive), in atomic batches of at most"
+            + " 1,000.",
+    footer = {
+      "",
+      "Examples:",
+      "  quorate kv delete-range log:2024 log:2025",
+      "  quorate kv delete-range log:2024 --to-last"
+    })
+final class KvDeleteRangeCommand extends ClientCommand {
+  @Parameters(index = "0", paramLabel = "START", description = "The first key to delete.")
+  private String start = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "END",
+      description = "The first key to keep.")
+  private @Nullable String end;
+
+  @Option(names = "--to-last", description = "Deletes through the last key. Use instead of END.")
+  private boolean toLast;
+
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
+  @Mixin private WriteOptions write = new WriteOptions();
+
+  @Override
+  protected int run(QuorateClient client) {
+    if ((end == null) != toLast) throw usage("specify either END or --to-last");
+    var kv = write.applyTo(client.kv());
+    var first = encoding.key(start);
+    DeleteRangeOutput.print(
+        output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, encoding.key(end)));
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,95 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.EmptyArgumentCheck;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.ProgressLine;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanOptions;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate kv export}. */
+@Command(
+    name = "export",
+    description = {
+      "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
+      "`kv import` reads the output back byte for byte. Versions and leases are not exported."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate kv export users.tsv --prefix user:",
+      "  quorate kv export > all.jsonl"
+    })
+final class KvExportCommand extends ClientCommand {
+  @Parameters(arity = "0..1", paramLabel = "FILE", description = "Output file (default: stdout).")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "P",
+      description = "Exports only the keys with this prefix.")
+  @EmptyArgumentCheck.Allowed
+  private String prefix = "";
+
+  @Option(
+      names = "--format",
+      paramLabel = "tsv|jsonl",
+      description =
+          "Output format (default: tsv for .tsv files; jsonl for other files and stdout).")
+  private LineFormat.@Nullable Name format;
+
+  @Option(names = "--base64", description = "Encodes keys and values as base64. TSV only.")
+  private boolean base64;
+
+  @Mixin private ReadOptions read = new ReadOptions();
+
+  @Override
+  protected int run(QuorateClient client) throws IOException {
+    var lines = lineFormat();
+    var count = 0L;
+    try (var out = open();
+        var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
+        var progress = new ProgressLine(terminal(), keys -> "exported " + Plural.of(keys, "key"))) {
+      for (var kv : cursor) {
+        out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
+        progress.show(++count);
+      }
+    }
+    output().note("exported " + Plural.of(count, "key"));
+    return ExitCode.OK;
+  }
+
+  private LineFormat lineFormat() {
+    var tsv =
+        format == null
+            ? file != null && file.toString().endsWith(".tsv")
+            : format == LineFormat.Name.TSV;
+    if (base64 && !tsv)
+      throw usage("--base64 applies only to TSV; JSONL uses base64 automatically for binary data");
+    if (!tsv) return LineFormat.JSONL;
+    return base64 ? LineFormat.TSV_BASE64 : LineFormat.TSV;
+  }
+
+  private OutputStream open() throws IOException {
+    if (file != null) return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
+    // Flush stdout instead of closing it, because this command does not own the stream.
+    return new BufferedOutputStream(terminal().out(), 1 << 16) {
+      @Override
+      public void close() throws IOException {
+        flush();
+      }
+    };
+  }
+}

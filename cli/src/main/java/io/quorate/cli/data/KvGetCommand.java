@@ -1,0 +1,96 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.Bytes;
+import io.quorate.client.GetResult;
+import io.quorate.client.KeyValue;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanOptions;
+import io.quorate.json.Json;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate kv get}. */
+@Command(
+    name = "get",
+    description = {
+      "Prints the value of a key.",
+      "The value is printed byte for byte, followed by a newline. On a terminal, control characters"
+          + " are shown as \\xNN.",
+      "If the key does not exist, exits with 1 and prints nothing to stdout; with -o json, prints"
+          + " an object with \"found\":false."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate kv get user:1",
+      "  quorate kv get user: --prefix",
+      "  quorate kv get photo:1 --raw > ada.jpg",
+      "  quorate kv get user:1 --consistency bounded:500ms --preference nearest -o json"
+    })
+final class KvGetCommand extends ClientCommand {
+  @Parameters(paramLabel = "KEY", description = "Key to read.")
+  private String key = "";
+
+  @Option(names = "--raw", description = "Prints the value without escaping or a trailing newline.")
+  private boolean raw;
+
+  @Option(
+      names = "--prefix",
+      description =
+          "Prints every key that starts with KEY and its value, as `quorate kv scan` does.")
+  private boolean prefix;
+
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
+  @Mixin private ReadOptions read = new ReadOptions();
+
+  KvGetCommand() {}
+
+  KvGetCommand(String key) {
+    this.key = key;
+  }
+
+  @Override
+  protected int run(QuorateClient client) {
+    if (prefix) {
+      if (raw) throw usage("--prefix cannot be combined with --raw");
+      var kv = read.applyTo(client.kv());
+      new ScanPrinter(output(), encoding, ScanOptions.prefix(encoding.key(key))).print(kv, null);
+      return ExitCode.OK;
+    }
+    var result = read.applyTo(client.kv()).get(encoding.key(key));
+    if (output().json()) {
+      output().document(json(result));
+    } else {
+      result.value().ifPresent(this::print);
+      if (!result.found()) output().note("quorate: key " + key + " not found");
+    }
+    return result.found() ? ExitCode.OK : ExitCode.FAILED;
+  }
+
+  private void print(Bytes value) {
+    if (encoding.valueEncoding() == ByteEncoding.TEXT) {
+      var escaped = TsvEscaper.escapeControls(value.utf8());
+      if (escaped.equals(value.utf8()) || raw || !terminal().interactive())
+        output().raw(value.toByteArray());
+      else output().text(escaped);
+    } else output().text(encoding.valueEncoding().encode(value));
+    if (!raw) output().text("\n");
+  }
+
+  private Json.Fields json(GetResult result) {
+    var fields = encoding.addKey(Json.fields(), encoding.key(key));
+    result
+        .value()
+        .ifPresentOrElse(
+            value -> encoding.addValue(fields, value), () -> fields.add("value", null));
+    fields
+        .add("version", result.kv().map(KeyValue::version).orElse(0L))
+        .add("found", result.found());
+    result.kv().ifPresent(kv -> ByteEncodingOptions.addMetadata(fields, kv));
+    return fields.add("evidence", ResponseHeaderJson.of(result.header()));
+  }
+}

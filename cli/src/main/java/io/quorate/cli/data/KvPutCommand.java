@@ -1,0 +1,130 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.EmptyArgumentCheck;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.Bytes;
+import io.quorate.client.PutOptions;
+import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate kv put}. */
+@Command(
+    name = "put",
+    aliases = "set",
+    description = "Sets a key's value.",
+    footer = {
+      "",
+      "Examples:",
+      "  quorate kv put user:1 Ada --if-absent",
+      "  quorate kv put photo:1 --value-file ada.jpg --concern all"
+    })
+final class KvPutCommand extends ClientCommand {
+  @Parameters(index = "0", paramLabel = "KEY", description = "Key to write.")
+  private String key = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "VALUE",
+      description = "Value to store, or - to read it from stdin.")
+  @EmptyArgumentCheck.Allowed
+  private @Nullable String value;
+
+  @Option(
+      names = "--value-file",
+      paramLabel = "FILE",
+      description = "Reads the value from a file, byte for byte.")
+  private @Nullable Path file;
+
+  @ArgGroup private @Nullable Condition condition;
+
+  @Option(
+      names = "--lease",
+      paramLabel = "ID",
+      description =
+          "Attaches the key to a lease, so that it is deleted when the lease expires or is revoked."
+              + " A put without this option detaches the key from its lease.")
+  private long lease;
+
+  @Option(names = "--previous", description = "Prints the previous value.")
+  private boolean previous;
+
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
+  @Mixin private WriteOptions write = new WriteOptions();
+
+  KvPutCommand() {}
+
+  KvPutCommand(String key, String value) {
+    this.key = key;
+    this.value = value;
+  }
+
+  static final class Condition {
+    @Option(
+        names = "--if-version",
+        paramLabel = "N",
+        description =
+            "Writes only if the key has this version; 0 means that the key must not exist.")
+    private @Nullable Long version;
+
+    @Option(names = "--if-absent", description = "Writes only if the key does not exist.")
+    private boolean absent;
+
+    PutOptions applyTo(PutOptions options) {
+      return absent || version == null ? options.ifAbsent() : options.ifVersion(version);
+    }
+  }
+
+  @Override
+  protected int run(QuorateClient client) throws IOException {
+    var result = write.applyTo(client.kv()).put(encoding.key(key), value(), options());
+    if (output().json()) {
+      var fields = encoding.addKey(Json.fields(), encoding.key(key));
+      fields.add("version", result.tentative() ? null : result.version());
+      WriteOptions.add(fields, result.write())
+          .add("create_index", result.tentative() ? null : result.createIndex());
+      if (result.tentative()) fields.add("tentative", true);
+      result.previous().ifPresent(kv -> fields.add("previous", encoding.record(kv, false)));
+      output().document(fields);
+    } else if (result.tentative()) {
+      output()
+          .line(
+              "version not known yet, "
+                  + WriteOptions.text(result.write())
+                  + "; not yet replicated to a majority, so a failover can lose it");
+    } else {
+      output().line("version " + result.version() + ", " + WriteOptions.text(result.write()));
+      result
+          .previous()
+          .ifPresent(
+              kv -> output().line("replaced version " + kv.version() + ": " + encoding.line(kv)));
+    }
+    return ExitCode.OK;
+  }
+
+  private Bytes value() throws IOException {
+    if ((value == null) == (file == null))
+      throw usage("specify exactly one of: VALUE, - for stdin, --value-file");
+    if (file != null && Files.isDirectory(file)) throw usage(file + " is a directory");
+    if (file != null) return Bytes.of(Files.readAllBytes(file));
+    if ("-".equals(value)) return Bytes.of(terminal().in().readAllBytes());
+    return encoding.value(value == null ? "" : value);
+  }
+
+  private PutOptions options() {
+    var options = PutOptions.defaults();
+    if (condition != null) options = condition.applyTo(options);
+    if (lease != 0) options = options.withLease(lease);
+    return previous ? options.withPrevious() : options;
+  }
+}

@@ -1,0 +1,65 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.EmptyArgumentCheck;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanOptions;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate kv scan}. */
+@Command(
+    name = "scan",
+    aliases = "list",
+    description = {
+      "Lists the keys that start with PREFIX, in order, from a consistent snapshot.",
+      "Prints one tab-separated key and value per line. With -o json, prints one object:"
+          + " {\"pairs\":[…],\"count\",\"next_page\",\"evidence\"}."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate kv scan user:",
+      "  quorate kv scan user: --limit 100 -o json"
+    })
+final class KvScanCommand extends ClientCommand {
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "PREFIX",
+      description = "Key prefix (default: all keys).")
+  @EmptyArgumentCheck.Allowed
+  private String prefix = "";
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Maximum number of keys. Prints a page token if more remain.")
+  private int limit;
+
+  @Option(
+      names = "--page",
+      paramLabel = "TOKEN",
+      description =
+          "Continues a previous scan of the same prefix, on the same snapshot. A token is valid for"
+              + " about 60 s.")
+  private @Nullable String page;
+
+  @Option(names = "--keys-only", description = "Prints only the keys.")
+  private boolean keysOnly;
+
+  @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
+  @Mixin private ReadOptions read = new ReadOptions();
+
+  @Override
+  protected int run(QuorateClient client) {
+    var kv = read.applyTo(client.kv());
+    var options = ScanOptions.prefix(encoding.key(prefix)).withLimit(limit);
+    if (keysOnly) options = options.withKeysOnly();
+    new ScanPrinter(output(), encoding, options).print(kv, page);
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,72 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.Rollback;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
+import java.time.temporal.ChronoUnit;
+import picocli.CommandLine.Command;
+
+/** Implements {@code quorate rollback list}. */
+@Command(
+    name = "list",
+    description = {
+      "Lists the rollbacks: writes that nodes had stored but that the cluster discarded, for"
+          + " example in a promotion with data loss.",
+      "A node reports its rollbacks after it has rejoined the cluster."
+    },
+    footer = {"", "Example:", "  quorate rollback list"})
+final class RollbackListCommand extends ClientCommand {
+  @Override
+  protected int run(QuorateClient client) {
+    var all = client.replication().rollbacks();
+    if (output().json()) {
+      output()
+          .document(
+              Json.fields().add("rollbacks", all.stream().map(RollbackListCommand::json).toList()));
+    } else if (all.isEmpty()) {
+      output().line("No reachable node has rolled-back writes.");
+    } else {
+      var table =
+          new Table("NAME", "NODE", "WRITES", "KEYS", "DOCUMENTS", "REPLAYED", "CREATED", "FILE");
+      for (var rollback : all) {
+        table.row(
+            rollback.name(),
+            rollback.node(),
+            writes(rollback),
+            rollback.keys(),
+            rollback.documents(),
+            rollback.replayed() ? "yes" : "no",
+            rollback.written().truncatedTo(ChronoUnit.SECONDS),
+            rollback.operations() == 0 ? "-" : rollback.file());
+      }
+      output().text(table.toString());
+      RollbackSubcommand.incompleteWarnings(all).forEach(output()::note);
+    }
+    return ExitCode.OK;
+  }
+
+  private static String writes(Rollback rollback) {
+    if (!rollback.incomplete()) return Long.toString(rollback.operations());
+    return rollback.operations() == 0 ? "unknown" : "at least " + rollback.operations();
+  }
+
+  private static Json.Fields json(Rollback rollback) {
+    return Json.fields()
+        .add("name", rollback.name())
+        .add("node", rollback.node())
+        .add("epoch", rollback.epoch())
+        .add("continued_in", rollback.continuedIn())
+        .add("index", rollback.index())
+        .add("written", rollback.written().toString())
+        .add("operations", rollback.operations())
+        .add("keys", rollback.keys())
+        .add("documents", rollback.documents())
+        .add("collections", rollback.collections())
+        .add("incomplete", rollback.incomplete())
+        .add("replayed", rollback.replayed())
+        .add("file", rollback.file());
+  }
+}

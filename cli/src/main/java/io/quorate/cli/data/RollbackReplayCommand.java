@@ -1,0 +1,167 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Plural;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReplayStatus;
+import io.quorate.client.Rollback;
+import io.quorate.client.RolledBackDocument;
+import io.quorate.client.RolledBackKey;
+import io.quorate.client.RolledBackRecord;
+import io.quorate.json.Json;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code quorate rollback replay}. */
+@Command(
+    name = "replay",
+    description = {
+      "Writes the last lost value of each key and document back to the cluster.",
+      "Skips records that were written or deleted since, operations that were retried, resolved or"
+          + " never committed, and keys that had a lease. Exits with 5 if any record was skipped."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate rollback show",
+      "  quorate rollback replay",
+      "  quorate rollback replay --key orders/17 --document articles/a1"
+    })
+final class RollbackReplayCommand extends RollbackSubcommand {
+  @Option(
+      names = "--key",
+      paramLabel = "KEY",
+      description = "Replays only this key, even over a newer write. May be repeated.")
+  private List<String> keys = new ArrayList<>();
+
+  @Option(
+      names = "--document",
+      paramLabel = "COLLECTION/ID",
+      description = "Like --key, for a document.")
+  private List<String> documents = new ArrayList<>();
+
+  @Option(
+      names = "--allow-unverified",
+      description =
+          "Also replays records that cannot be checked against the change log. This can undo a"
+              + " newer delete or apply an operation that was reported as not applied.")
+  private boolean allowUnverified;
+
+  private final List<RolledBackRecord> skipped = new ArrayList<>();
+  private final List<String> errors = new ArrayList<>();
+  private long written;
+  private long collections;
+
+  @Override
+  protected int run(QuorateClient client) {
+    if (keys.isEmpty() && documents.isEmpty()) {
+      replayAll(client, selectRollbacks(client, false));
+    } else {
+      replayOnly(client, selectRollbacks(client, true));
+    }
+    if (output().json()) {
+      output()
+          .document(
+              Json.fields()
+                  .add("written", written)
+                  .add("left", json(skipped))
+                  .add("collections", collections)
+                  .add("errors", errors));
+    } else {
+      printResult();
+    }
+    if (!errors.isEmpty()) return ExitCode.FAILED;
+    return skipped.isEmpty() && collections == 0 ? ExitCode.OK : ExitCode.REFUSED;
+  }
+
+  private void replayAll(QuorateClient client, List<Rollback> rollbacks) {
+    var epochs = new HashSet<String>();
+    for (var rollback : rollbacks) {
+      if (hasNoRecords(rollback)) continue; // do not mark an empty rollback as replayed
+      try {
+        var records = new AtomicLong(); // excludes records superseded on another node
+        client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
+        var notReplayed =
+            allowUnverified
+                ? client.replication().replayIncludingUnverified(rollback)
+                : client.replication().replay(rollback);
+        written += records.get() - notReplayed.size();
+        collections += epochs.add(rollback.name()) ? rollback.collections() : 0;
+        skipped.addAll(notReplayed);
+      } catch (QuorateException | IllegalArgumentException e) {
+        errors.add(
+            "Replay of %s from %s did not finish and can be retried: %s"
+                .formatted(rollback.name(), rollback.node(), e.getMessage()));
+      }
+    }
+  }
+
+  private void replayOnly(QuorateClient client, List<Rollback> rollbacks) {
+    var wanted = new HashSet<>(documents);
+    keys.forEach(key -> wanted.add("key " + text(key(key))));
+    var found = new ArrayList<RolledBackRecord>();
+    for (var rollback : rollbacks) {
+      client
+          .replication()
+          .forEachRolledBack(
+              rollback,
+              lost -> {
+                if (wanted.remove(argument(lost))) found.add(lost);
+              });
+    }
+    if (!wanted.isEmpty()) {
+      throw new IllegalArgumentException(
+          "no lost write was found for %s; `quorate rollback show NAME` lists the keys and documents of a rollback"
+              .formatted(String.join(", ", wanted)));
+    }
+    for (var record : found) { // write only once all requested records are found
+      try {
+        client.replication().replay(record);
+        written++;
+      } catch (QuorateException | IllegalArgumentException e) {
+        errors.add("Replay of %s failed: %s".formatted(name(record), e.getMessage()));
+      }
+    }
+  }
+
+  private void printResult() {
+    output()
+        .line(
+            written == 0 && skipped.isEmpty() && errors.isEmpty()
+                ? "Nothing is left to replay."
+                : "Restored %d %s."
+                    .formatted(written, written == 1 ? "key or document" : "keys and documents"));
+    for (var record : skipped) {
+      output()
+          .line(
+              "Skipped %s (%s). Current: %s; lost: %s"
+                  .formatted(
+                      name(record), reason(record), currentValue(record), lostValue(record)));
+    }
+    errors.forEach(output()::line);
+    if (skipped.stream().anyMatch(record -> record.status() == ReplayStatus.UNVERIFIED)) {
+      output()
+          .line(
+              "To write the records that cannot be verified, review them and run"
+                  + " `quorate rollback replay NAME --allow-unverified`.");
+    }
+    if (collections > 0) {
+      output()
+          .line(
+              "Replay does not repeat the creation or removal of %s. If `quorate rollback list` shows a FILE, it contains the logged operations."
+                  .formatted(Plural.of(collections, "collection")));
+    }
+  }
+
+  private String argument(RolledBackRecord record) {
+    return switch (record) {
+      case RolledBackKey key -> "key " + text(key.key());
+      case RolledBackDocument document -> document.collection() + "/" + document.id();
+    };
+  }
+}

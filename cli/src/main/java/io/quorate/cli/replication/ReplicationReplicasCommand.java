@@ -1,0 +1,113 @@
+package io.quorate.cli.replication;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.NodeStatus;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ReplicaState;
+import io.quorate.harness.text.Table;
+import io.quorate.json.Json;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code quorate replication replicas}. */
+@Command(
+    name = "replicas",
+    description = {
+      "Lists the replicas with their state, lag and estimated time to catch up.",
+      "The state is connected, syncing, lagging or disconnected. A replica that lags too far behind"
+          + " receives no reads."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate replication replicas",
+      "  quorate replication replicas --check || echo 'replication is degraded'"
+    })
+final class ReplicationReplicasCommand extends ClientCommand {
+  @Option(
+      names = "--check",
+      description = "Exits with 3 if a replica is disconnected, unreachable, syncing or lagging.")
+  private boolean check;
+
+  @Override
+  protected int run(QuorateClient client) {
+    var replication = client.admin().statusFromAllEndpoints().replication();
+    if (output().json()) {
+      output()
+          .document(
+              Json.fields()
+                  .add(
+                      "replicas",
+                      replication.replicas().stream()
+                          .map(ReplicationReplicasCommand::json)
+                          .toList())
+                  .add("count", replication.replicas().size()));
+    } else {
+      output().text(table(replication.replicas()).toString());
+    }
+    return check && !replication.upToDate() ? ExitCode.UNHEALTHY : ExitCode.OK;
+  }
+
+  private static Json.Fields json(NodeStatus replica) {
+    var colon = replica.address().lastIndexOf(':');
+    var progress = replica.progress();
+    var operations = replica.reachable() ? replica.storage().operations() : null;
+    return Json.fields()
+        .add("id", replica.id())
+        .add("name", replica.name())
+        .add("host", replica.address().substring(0, Math.max(0, colon)))
+        .add("port", colon < 0 ? null : Integer.valueOf(replica.address().substring(colon + 1)))
+        .add("address", replica.address())
+        .add("status", capitalize(progress.state()))
+        .add("reachable", replica.reachable())
+        .add("serves_reads", progress.servesReads())
+        .add("lag_ms", progress.lag().time().map(Duration::toMillis))
+        .add("lag_operations", progress.lag().operations())
+        .add("lag_bytes", progress.lag().bytes())
+        .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
+        .add("last_heartbeat", progress.lastContact().map(Instant::getEpochSecond))
+        .add("operations_synced", operations)
+        .add("offset", operations)
+        .add("bytes_sent", replica.traffic().logBytesSent())
+        .add("reason", replica.reason().orElse(""));
+  }
+
+  private static Table table(List<NodeStatus> replicas) {
+    var table =
+        new Table(
+            "REPLICA", "STATUS", "READS", "LAG", "OPERATIONS", "BYTES", "CATCHES UP", "ADDRESS");
+    for (var replica : replicas) {
+      var progress = replica.progress();
+      table.row(
+          replica.name(),
+          capitalize(progress.state()) + (replica.reachable() ? "" : ", unreachable"),
+          replica.reachable() && progress.servesReads() ? "yes" : "no",
+          format(progress.lag().time()),
+          format(progress.lag().operations()),
+          format(progress.lag().bytes()),
+          format(progress.catchUp()),
+          replica.address());
+    }
+    return table;
+  }
+
+  private static String capitalize(ReplicaState state) {
+    return state.name().charAt(0) + state.toString().substring(1);
+  }
+
+  private static String format(OptionalLong count) {
+    return count.isPresent() ? Long.toString(count.getAsLong()) : "?";
+  }
+
+  static String format(Optional<Duration> time) {
+    return time.map(Duration::toMillis)
+        .map(ms -> ms < 10_000 ? ms + "ms" : ms / 1000 + "s")
+        .orElse("?");
+  }
+}

@@ -1,0 +1,93 @@
+package io.quorate.client.internal;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.client.Outcome;
+import io.quorate.client.PromotionResult;
+import io.quorate.client.QuorateTimeoutException;
+import io.quorate.client.UnavailableException;
+import io.quorate.client.UncommittedWrites;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Optional;
+
+/**
+ * Sends a request to promote a new primary to any reachable node. The request uses a dedicated
+ * connection, because the client's regular connections are unreliable at this point. A member
+ * without a leader does not serve them, and other members may close them during the promotion.
+ */
+record PromotionRequestSender(
+    UnaryCalls unary, Duration timeout, MethodDescriptor<PromotionRequest, PromotionReply> method) {
+  /**
+   * The connect timeout for the first pass over the nodes. It is short because the first address
+   * may belong to the failed primary.
+   */
+  private static final Duration INITIAL_CONNECT_TIMEOUT = Duration.ofMillis(500);
+
+  PromotionRequestSender(UnaryCalls unary, Duration timeout) {
+    this(unary, timeout, ClusterGrpc.getPromoteReplicaMethod());
+  }
+
+  PromotionResult send(PromotionRequest.Builder request) {
+    var deadline = System.nanoTime() + timeout.toNanos();
+    var addresses = new ArrayList<>(unary.addresses());
+    for (var connectTimeout = INITIAL_CONNECT_TIMEOUT;
+        ;
+        connectTimeout = connectTimeout.multipliedBy(4)) {
+      for (var iterator = addresses.iterator(); iterator.hasNext(); ) {
+        try {
+          return decode(
+              send(iterator.next(), request.build(), connectTimeout, remaining(deadline)));
+        } catch (UnavailableException | QuorateTimeoutException failure) {
+          if (failure instanceof UnavailableException) {
+            // Stop trying an unavailable node. A node that timed out stays in the list, because it
+            // may only be slow.
+            iterator.remove();
+          }
+          if (failure.outcome() != Outcome.NOT_APPLIED
+              || addresses.isEmpty()
+              || System.nanoTime() - deadline >= 0) {
+            throw failure;
+          }
+        }
+      }
+    }
+  }
+
+  private PromotionReply send(
+      String address, PromotionRequest request, Duration connectTimeout, Duration remaining) {
+    return unary.callNode(address, method, request, connectTimeout, remaining, request.getDryRun());
+  }
+
+  private static Duration remaining(long deadline) {
+    return Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
+  }
+
+  private static PromotionResult decode(PromotionReply reply) {
+    return new PromotionResult(
+        reply.getFrom(),
+        reply.getTo(),
+        reply.getDone(),
+        reply.getEpoch(),
+        Duration.ofMillis(reply.getUnavailableMs()),
+        reply.getMessage(),
+        reply.hasUncommitted() ? Optional.of(decode(reply.getUncommitted())) : Optional.empty());
+  }
+
+  private static UncommittedWrites decode(io.quorate.proto.v1.UncommittedWrites pending) {
+    var targets =
+        pending.getTargetsList().stream()
+            .map(
+                target ->
+                    new UncommittedWrites.Target(
+                        ProtoDecoder.nonEmpty(target.getCollection()),
+                        ProtoDecoder.bytes(target.getKey()),
+                        target.hasEnd()
+                            ? Optional.of(ProtoDecoder.bytes(target.getEnd()))
+                            : Optional.empty()))
+            .toList();
+    return new UncommittedWrites(pending.getOperations(), targets, pending.getTruncated());
+  }
+}

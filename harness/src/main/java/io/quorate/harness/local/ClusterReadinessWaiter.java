@@ -1,0 +1,56 @@
+package io.quorate.harness.local;
+
+import io.quorate.harness.HarnessException;
+import io.quorate.harness.text.DurationFormat;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Waits until every node of a local cluster reports that it can accept writes. */
+final class ClusterReadinessWaiter {
+  private static final long POLL_INTERVAL_MS = 50;
+
+  private final LocalCluster cluster;
+  private final Duration timeout;
+  private String lastProblem = "no node has responded yet";
+
+  ClusterReadinessWaiter(LocalCluster cluster, Duration timeout) {
+    this.cluster = cluster;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Waits until all nodes accept writes, and then returns empty. If a node's process exits in the
+   * meantime, returns a failure that identifies the node.
+   */
+  Optional<NodeStartFailure> await() throws InterruptedException {
+    var deadline = System.nanoTime() + timeout.toNanos();
+    for (var node : cluster.file().nodes()) {
+      while (!acceptsWrites(node)) {
+        var dead = cluster.stoppedNodes().stream().findFirst();
+        if (dead.isPresent()) return dead.map(NodeStartFailure::new);
+        if (System.nanoTime() >= deadline) throw timeoutFailure();
+        Thread.sleep(POLL_INTERVAL_MS);
+      }
+    }
+    return cluster.stoppedNodes().stream().findFirst().map(NodeStartFailure::new);
+  }
+
+  private boolean acceptsWrites(LocalNode node) {
+    try {
+      var response = NodeHttpClient.get(node, "/writable");
+      if (Boolean.TRUE.equals(response.get("writable"))) return true;
+      lastProblem = node.name() + " does not accept writes: " + response.get("reason");
+    } catch (IOException e) {
+      lastProblem = node.name() + " is not responding yet";
+    }
+    return false;
+  }
+
+  private HarnessException timeoutFailure() {
+    return new HarnessException(
+        HarnessException.Kind.NOT_READY,
+        "the cluster is not ready after %s: %s. The nodes are still running; see their logs in %s"
+            .formatted(DurationFormat.of(timeout), lastProblem, cluster.file().directory()));
+  }
+}

@@ -1,0 +1,16 @@
+package io.quorate.kv;
+
+import io.quorate.command.Bytes;
+import io.quorate.command.KeyValue;
+import java.util.List;
+
+/**
+ * A page of records from a range scan, in key order.
+ *
+ * @param resume the first key of the next page, or empty if the range is exhausted
+ */
+public record RangeScanPage(List<KeyValue> records, Bytes resume) {
+  public RangeScanPage {
+    records = List.copyOf(records);
+  }
+}

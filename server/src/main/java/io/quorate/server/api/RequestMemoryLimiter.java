@@ -1,0 +1,154 @@
+package io.quorate.server.api;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+/**
+ * Limits the total memory held by requests and replies, across gRPC, HTTP and writes forwarded by
+ * other nodes. A request reserves memory before allocating it, and is rejected with {@code
+ * OVERLOADED} if none is available. See design record 035.
+ *
+ * <p>Two rules prevent starvation. First, a request may exceed the limit while all other requests
+ * hold at most a quarter of it, so every valid request succeeds on an idle node. Second, small
+ * requests have a separate allowance, so large ones cannot lock them out.
+ *
+ * <p>Thread-safe.
+ */
+public final class RequestMemoryLimiter {
+  private static final RequestMemoryLimiter PROCESS =
+      new RequestMemoryLimiter(Runtime.getRuntime().maxMemory() / 4);
+
+  private static final int SMALL_BYTES = 16 << 10;
+  private static final int RETRY_AFTER_MS = 50;
+  private static final int ADVANCE_FACTOR = 4;
+
+  private final long limit;
+
+  @GuardedBy("this")
+  private long reserved;
+
+  /** The part of {@link #reserved} that small requests hold. */
+  @GuardedBy("this")
+  private long reservedBySmall;
+
+  /** Creates a memory pool for requests, with the given limit in bytes. */
+  public RequestMemoryLimiter(long limit) {
+    this.limit = limit;
+  }
+
+  /**
+   * Returns the request memory pool that all nodes in this process share. Its limit is a quarter of
+   * the heap.
+   */
+  public static RequestMemoryLimiter ofThisProcess() {
+    return PROCESS;
+  }
+
+  /** Returns a reservation that can always grow and does not count toward any shared limit. */
+  public static Reservation unlimited() {
+    return new RequestMemoryLimiter(Long.MAX_VALUE).open();
+  }
+
+  /** Returns an empty reservation, which the caller must close. */
+  public Reservation open() {
+    return new Reservation();
+  }
+
+  /** Returns the number of bytes that requests have currently reserved. */
+  public synchronized long reserved() {
+    return reserved;
+  }
+
+  private synchronized void resize(Reservation reservation, long bytes) {
+    reserved += bytes - reservation.bytes;
+    reservedBySmall += small(bytes) - small(reservation.bytes);
+    reservation.bytes = bytes;
+  }
+
+  private static long small(long bytes) {
+    return bytes <= SMALL_BYTES ? bytes : 0;
+  }
+
+  private synchronized void grow(Reservation reservation, long more) {
+    long wanted = reservation.bytes + more;
+    boolean admitted =
+        reserved + more <= limit
+            || reserved - reservation.bytes <= limit / 4
+            || (wanted <= SMALL_BYTES && reservedBySmall + more <= limit / 4);
+    if (!admitted) {
+      throw RequestException.overloaded(
+          RETRY_AFTER_MS,
+          "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests concurrently"
+              .formatted(reserved, limit));
+    }
+    resize(reservation, wanted);
+  }
+
+  /** The memory that is reserved for one request. Thread-safe. */
+  public final class Reservation implements AutoCloseable {
+    private volatile long bytes;
+
+    /** The part of {@link #bytes} that was reserved in advance and is not used yet. */
+    @GuardedBy("this")
+    private long unused;
+
+    @GuardedBy("this")
+    private long advance;
+
+    private Reservation() {}
+
+    /**
+     * Starts an attempt at an operation whose memory requirement is not known in advance. If the
+     * previous attempt ran out of memory, this method first reserves several times the amount that
+     * it used. Otherwise concurrent operations could keep running out of memory halfway through,
+     * and none would finish.
+     *
+     * @throws RequestException with code {@code OVERLOADED} if not enough memory is available yet
+     */
+    public synchronized void beginAttempt() {
+      if (advance > 0) {
+        RequestMemoryLimiter.this.grow(this, advance);
+        unused = advance;
+      }
+    }
+
+    /**
+     * Releases the memory of an operation that hit the memory limit partway through, by shrinking
+     * the reservation to {@code bytesBefore}. Records how much memory the operation used, so that
+     * its next attempt can reserve more in advance.
+     */
+    public synchronized void abandonAttempt(long bytesBefore) {
+      advance = Math.min(limit, Math.max(advance, ADVANCE_FACTOR * (bytes - bytesBefore)));
+      resize(bytesBefore);
+    }
+
+    /**
+     * Adds the given number of bytes to this reservation.
+     *
+     * @throws RequestException with code {@code OVERLOADED} if other requests hold too much memory
+     */
+    public synchronized void grow(long more) {
+      if (more > unused) {
+        RequestMemoryLimiter.this.grow(this, more - unused);
+      }
+      unused = Math.max(0, unused - more);
+    }
+
+    /**
+     * Sets the size of this reservation without checking the limit. Use this to account for memory
+     * that has already been allocated or freed.
+     */
+    public synchronized void resize(long newBytes) {
+      unused = 0;
+      RequestMemoryLimiter.this.resize(this, newBytes);
+    }
+
+    public long bytes() {
+      return bytes;
+    }
+
+    @Override
+    public void close() {
+      resize(0);
+    }
+  }
+}

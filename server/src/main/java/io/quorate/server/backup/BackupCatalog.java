@@ -1,0 +1,259 @@
+package io.quorate.server.backup;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * An immutable list of the backups and restores recorded in a repository. It determines which
+ * backups have expired, and which timeline (a history of the data, which branches at each restore)
+ * is current. See docs/design/040-backup-timelines-and-keys.md.
+ *
+ * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
+ * sequence number. Timestamps are used only for backups that predate the catalog.
+ */
+final class BackupCatalog {
+  /** The order in which entries were written. */
+  private static final Comparator<CatalogEntry> BY_SEQUENCE =
+      Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
+
+  /**
+   * Orders catalog entries by log index. Within one history this is chronological, because the log
+   * index keeps increasing after a restore.
+   */
+  static final Comparator<CatalogEntry> BY_INDEX =
+      Comparator.comparingLong(CatalogEntry::index).thenComparing(BY_SEQUENCE);
+
+  private final List<CatalogEntry> backups;
+  private final List<Unknown> unknown;
+  private final long nextSequence;
+  private final String problem;
+  private final List<Cluster> clusters;
+  private final List<Cluster> active;
+
+  /**
+   * A backup manifest that has no catalog entry and cannot be read.
+   *
+   * @param encrypted whether the manifest is encrypted
+   * @param damage a description of the corruption, or empty if the manifest could not be decrypted
+   */
+  record Unknown(String id, String manifest, boolean encrypted, String damage) {
+    /** Returns whether the manifest appears to need a different encryption key, or no key. */
+    boolean otherKey() {
+      return damage.isEmpty();
+    }
+
+    /**
+     * Returns whether this unreadable backup may be newer than the given catalog entry. A backup
+     * that has no catalog entry and uses a different encryption key was created before the catalog
+     * existed, so it is older than every stored entry.
+     */
+    boolean mayBeNewerThan(CatalogEntry entry) {
+      return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
+    }
+  }
+
+  /**
+   * A summary of one cluster's catalog entries.
+   *
+   * @param head the entry with the highest log position, which defines the cluster's timeline
+   * @param root the group ID of the original cluster, shared by all clusters that were restored
+   *     from it
+   * @param start the sequence number at which the cluster was restored, or 0 if it was bootstrapped
+   *     empty
+   * @param last the highest sequence number of its entries
+   */
+  record Cluster(CatalogEntry head, String root, long start, long last, boolean hasBackups) {
+    static Cluster of(List<CatalogEntry> entries) {
+      CatalogEntry last = Collections.max(entries, BY_SEQUENCE);
+      CatalogEntry first =
+          entries.stream().filter(entry -> entry.sequence() > 0).min(BY_SEQUENCE).orElse(last);
+      return new Cluster(
+          Collections.max(
+              entries, Comparator.comparingLong(CatalogEntry::term).thenComparing(BY_INDEX)),
+          first.timeline().root(),
+          first.timeline().startSequence(),
+          last.sequence(),
+          entries.stream().anyMatch(CatalogEntry::describesBackup));
+    }
+
+    String groupId() {
+      return head.groupId();
+    }
+
+    /**
+     * Returns whether the other cluster has replaced this one. That is the case if both descend
+     * from the same original cluster, and the other was restored after this cluster's last catalog
+     * entry. A cluster without backups may be only a test restore, so any later entry of the other
+     * cluster replaces it.
+     */
+    boolean isReplacedBy(Cluster other) {
+      return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
+    }
+
+    boolean contains(CatalogEntry backup) {
+      return head.timeline().contains(backup.groupId(), backup.term(), backup.index());
+    }
+  }
+
+  /**
+   * Creates a catalog.
+   *
+   * @param entries the restores, and the backups whose manifest exists
+   * @param problem the reason why the most recent entry cannot be read, or empty if it can
+   */
+  BackupCatalog(
+      List<CatalogEntry> entries, List<Unknown> unknown, long nextSequence, String problem) {
+    this.backups =
+        entries.stream().filter(CatalogEntry::describesBackup).sorted(BY_SEQUENCE).toList();
+    this.unknown = List.copyOf(unknown);
+    this.nextSequence = nextSequence;
+    this.problem = problem;
+    this.clusters =
+        entries.stream().collect(groupingBy(CatalogEntry::groupId)).values().stream()
+            .map(Cluster::of)
+            .toList();
+    this.active =
+        clusters.stream()
+            .filter(cluster -> clusters.stream().noneMatch(cluster::isReplacedBy))
+            .toList();
+  }
+
+  /** Returns all backups in the order in which they were written. */
+  List<CatalogEntry> backups() {
+    return backups;
+  }
+
+  List<Unknown> unknown() {
+    return unknown;
+  }
+
+  long nextSequence() {
+    return nextSequence;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  /**
+   * Returns the clusters that have not been replaced by a cluster restored from a backup. If there
+   * is exactly one, restores use its backups by default.
+   */
+  List<Cluster> active() {
+    return active;
+  }
+
+  /**
+   * Returns the backups in a cluster's history, oldest first. If the cluster was restored from a
+   * backup, this includes that backup and its predecessors.
+   */
+  List<CatalogEntry> timeline(Cluster cluster) {
+    return backups.stream().filter(cluster::contains).sorted(BY_INDEX).toList();
+  }
+
+  Optional<Cluster> cluster(String groupId) {
+    return clusters.stream().filter(cluster -> cluster.groupId().equals(groupId)).findAny();
+  }
+
+  /**
+   * Returns whether a backup is not part of the history of any active cluster, for example because
+   * an older backup was restored.
+   */
+  boolean isAbandoned(CatalogEntry backup) {
+    return active.stream().noneMatch(cluster -> cluster.contains(backup));
+  }
+
+  /**
+   * Returns whether this is the latest backup for every active cluster that descends from the same
+   * original cluster.
+   */
+  boolean isOnlyLatest(CatalogEntry backup) {
+    return backups.contains(backup)
+        && active.stream()
+            .filter(cluster -> cluster.root.equals(root(backup)))
+            .allMatch(cluster -> last(timeline(cluster)).equals(Optional.of(backup)));
+  }
+
+  /**
+   * Returns whether a cluster appears to have been replaced, but only by restored clusters that
+   * have no backups of their own yet. Such clusters may be just test restores.
+   */
+  boolean isReplacedProvisionally(Cluster cluster) {
+    return !active.contains(cluster)
+        && clusters.stream().filter(cluster::isReplacedBy).noneMatch(Cluster::hasBackups);
+  }
+
+  /**
+   * The result of applying the retention policy to the catalog.
+   *
+   * @param expired the backups to delete
+   * @param successors the latest retained backups, which must be verified before anything is
+   *     deleted
+   * @param satisfied whether some timeline has at least as many restorable backups as the policy
+   *     keeps
+   */
+  record Retention(Set<CatalogEntry> expired, Set<CatalogEntry> successors, boolean satisfied) {}
+
+  /**
+   * Determines which backups have expired. For each active cluster, keeps the last {@code keep}
+   * backups in its history that match {@code counted}, and all newer backups. A backup whose writes
+   * were discarded by a restore therefore expires only after {@code keep} newer backups exist,
+   * which leaves time to undo a mistaken restore.
+   *
+   * @param counted selects the backups that count toward {@code keep}
+   * @param deletable selects the backups that may expire
+   */
+  Retention retain(int keep, Predicate<CatalogEntry> counted, Predicate<CatalogEntry> deletable) {
+    Set<CatalogEntry> expired = new HashSet<>(backups.stream().filter(deletable).toList());
+    // Always keep the most recently written backup, because it defines the repository's current
+    // encryption key.
+    last(backups).ifPresent(expired::remove);
+    List<CatalogEntry> latest = new ArrayList<>();
+    boolean satisfied = false;
+    for (Cluster cluster : active) {
+      List<CatalogEntry> timeline = timeline(cluster);
+      List<CatalogEntry> counting = timeline.stream().filter(counted).toList();
+      Optional<CatalogEntry> oldestKept =
+          counting.size() < keep
+              ? Optional.empty()
+              : Optional.of(counting.get(counting.size() - keep));
+      satisfied |= oldestKept.isPresent();
+      last(counting).ifPresent(latest::add);
+      expired.removeIf(
+          backup -> {
+            boolean onTimeline = cluster.contains(backup);
+            var order = onTimeline ? BY_INDEX : BY_SEQUENCE;
+            return (onTimeline || isResponsibleFor(cluster, backup))
+                && oldestKept.map(oldest -> order.compare(backup, oldest) >= 0).orElse(true);
+          });
+    }
+    Set<String> affected = new HashSet<>(expired.stream().map(this::root).toList());
+    latest.removeIf(backup -> !affected.contains(root(backup)));
+    return new Retention(expired, Set.copyOf(latest), satisfied);
+  }
+
+  /**
+   * Returns whether the backup belongs to this active cluster, or to a replaced cluster that
+   * descends from the same original cluster.
+   */
+  private boolean isResponsibleFor(Cluster cluster, CatalogEntry backup) {
+    Cluster owner = cluster(backup.groupId()).orElseThrow();
+    return owner.equals(cluster) || (owner.root.equals(cluster.root) && !active.contains(owner));
+  }
+
+  private String root(CatalogEntry backup) {
+    return cluster(backup.groupId()).orElseThrow().root;
+  }
+
+  static Optional<CatalogEntry> last(List<CatalogEntry> entries) {
+    return entries.reversed().stream().findFirst();
+  }
+}

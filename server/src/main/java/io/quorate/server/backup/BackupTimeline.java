@@ -1,0 +1,67 @@
+package io.quorate.server.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.quorate.cluster.TermHistory;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The history of log entries that produced a backup's data, similar to a PostgreSQL timeline. It
+ * spans changes of primary and restores into new clusters.
+ *
+ * <p>A cluster never uses a term twice, so a group ID, a term and an index identify a log entry. An
+ * entry that no segment covers was lost in a forced promotion, discarded by a restore, or written
+ * later.
+ *
+ * @param segments the ranges of log entries, oldest first; never empty
+ * @param startSequence the catalog sequence number at which the last cluster was restored from a
+ *     backup; 0 if that cluster started empty
+ */
+@JsonIgnoreProperties(ignoreUnknown = true)
+public record BackupTimeline(List<Segment> segments, long startSequence) {
+  /**
+   * A range of one cluster's log: the entries with terms from {@code firstTerm} to {@code lastTerm}
+   * inclusive, up to {@code lastIndex}.
+   */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Segment(String groupId, long firstTerm, long lastTerm, long lastIndex) {}
+
+  public BackupTimeline {
+    if (segments.isEmpty()) {
+      throw new IllegalArgumentException("a timeline needs at least one segment");
+    }
+    segments = List.copyOf(segments);
+  }
+
+  /** Returns the log history of a cluster that started empty rather than from a backup. */
+  static BackupTimeline of(String groupId, List<TermHistory.Span> spans) {
+    return new BackupTimeline(
+        spans.stream()
+            .map(span -> new Segment(groupId, span.firstTerm(), span.lastTerm(), span.lastIndex()))
+            .toList(),
+        0);
+  }
+
+  /** Returns this timeline followed by the entries of a cluster that was restored from it. */
+  BackupTimeline followedBy(BackupTimeline restored, long startSequence) {
+    List<Segment> all = new ArrayList<>(segments);
+    all.addAll(restored.segments);
+    return new BackupTimeline(all, startSequence);
+  }
+
+  /** Returns whether the given log entry is part of this timeline. */
+  public boolean contains(String groupId, long term, long index) {
+    return segments.stream()
+        .anyMatch(
+            segment ->
+                segment.groupId.equals(groupId)
+                    && segment.firstTerm <= term
+                    && term <= segment.lastTerm
+                    && index <= segment.lastIndex);
+  }
+
+  /** Returns the group id of the original cluster, from which all later ones were restored. */
+  String root() {
+    return segments.getFirst().groupId;
+  }
+}

@@ -1,0 +1,40 @@
+package io.quorate.server.cluster.election;
+
+import io.quorate.server.cluster.failover.ProbeResult;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The voters' observations of a former leader and of the election that replaced it.
+ *
+ * @param probeResults each voter's result of probing the former leader's process, keyed by peer ID;
+ *     voters that did not respond are absent
+ * @param votes the number of voters that report having voted for the new leader, including the new
+ *     leader itself
+ */
+public record LeaderFailureReport(Map<String, ProbeResult> probeResults, int votes) {
+  public static final LeaderFailureReport NONE = new LeaderFailureReport(Map.of(), 0);
+
+  public LeaderFailureReport {
+    probeResults = Map.copyOf(probeResults);
+  }
+
+  /**
+   * Returns the most conclusive result among the voters' attempts to connect to the former leader.
+   * A refused connection ranks first, because it proves that the process has exited. An unanswered
+   * connection ranks above an unreachable host. {@code ALIVE} ranks last, because one voter may
+   * have a network path that the others lack.
+   */
+  ProbeResult verdict() {
+    return Stream.of(
+            ProbeResult.GONE, ProbeResult.SILENT, ProbeResult.UNREACHABLE, ProbeResult.ALIVE)
+        .filter(probeResults::containsValue)
+        .findFirst()
+        .orElse(ProbeResult.UNKNOWN);
+  }
+
+  /** Returns the number of voters that reported the given result. */
+  long count(ProbeResult result) {
+    return probeResults.values().stream().filter(result::equals).count();
+  }
+}

@@ -1,0 +1,212 @@
+package io.quorate.server.cluster.settings;
+
+import io.quorate.cluster.ReplicatedSettings;
+import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.server.config.IntendedRole;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationMode;
+import io.quorate.server.config.ReplicationRole;
+import io.quorate.server.raft.Consensus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the settings that the operator has configured on this node but that are not in effect,
+ * because the cluster's own state overrides them. Default values never cause a warning.
+ */
+public final class OverriddenSettingWarnings {
+  public static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Logger LOG = LoggerFactory.getLogger(OverriddenSettingWarnings.class);
+
+  private final NodeConfig config;
+  private final Consensus replicator;
+  private final boolean witness;
+  private final Supplier<Optional<ReplicationModeStatus>> writeQuorum;
+  private final Supplier<Optional<ReplicatedSettings>> replicated;
+
+  // The warnings that have already been logged. Accessed only by the thread that calls
+  // logChanges().
+  private final Set<String> logged = new HashSet<>();
+  private List<String> previous = List.of();
+
+  /**
+   * Creates an instance.
+   *
+   * @param witness whether this node is a witness according to its data directory
+   * @param writeQuorum the replication mode in effect, or empty in consensus mode
+   * @param replicated the replicated settings, or empty while the state is closed
+   */
+  public OverriddenSettingWarnings(
+      NodeConfig config,
+      Consensus replicator,
+      boolean witness,
+      Supplier<Optional<ReplicationModeStatus>> writeQuorum,
+      Supplier<Optional<ReplicatedSettings>> replicated) {
+    this.config = config;
+    this.replicator = replicator;
+    this.witness = witness;
+    this.writeQuorum = writeQuorum;
+    this.replicated = replicated;
+  }
+
+  /**
+   * Returns a warning for each configured setting that is not in effect. Each warning names the CLI
+   * command that would apply the setting. Thread-safe.
+   */
+  public List<String> current() {
+    List<String> warnings = new ArrayList<>();
+    if (witness != (config.node().role() == IntendedRole.WITNESS)) {
+      warnings.add(
+          "replication.role and node.role are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
+              .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
+    }
+    Optional<ReplicationModeStatus> effective = writeQuorum.get();
+    // A new replica in a group with one voter does not know yet whether that voter is a primary or
+    // a consensus leader.
+    if (effective.isPresent()
+        || replicator.membership().voters().size() > 1
+        || replicator.leadership().isLeader()) {
+      effective.ifPresentOrElse(
+          quorum -> checkReplication(quorum, warnings), () -> checkConsensus(warnings));
+      replicated.get().ifPresent(settings -> checkReplicated(settings, warnings));
+    }
+    return warnings;
+  }
+
+  /**
+   * Logs each warning once, but only after two consecutive calls have found it, because startup
+   * causes transient false warnings.
+   */
+  public void logChanges() {
+    List<String> now = current();
+    logged.retainAll(now);
+    now.stream().filter(previous::contains).filter(logged::add).forEach(LOG::warn);
+    previous = now;
+  }
+
+  private void checkConsensus(List<String> warnings) {
+    NodeConfig.Replication configured = config.replication();
+    if (configured.mode() != ReplicationMode.CONSENSUS) {
+      warnings.add(
+          warning(
+              "replication.mode",
+              configured.mode().configName(),
+              "consensus",
+              "quorate replication auto-failover off"));
+    }
+  }
+
+  private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
+    NodeConfig.Replication configured = config.replication();
+    if (configured.mode() == ReplicationMode.CONSENSUS) {
+      // Semi-sync with automatic failover gives the guarantees of consensus mode.
+      String command = effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on";
+      if (!effective.getAutoFailover() || !effective.getMode().equals("semi-sync")) {
+        check("replication.mode", "consensus", effective.getMode(), command, warnings);
+      }
+    } else {
+      boolean sync = configured.mode() == ReplicationMode.SYNC;
+      String command =
+          "mode "
+              + configured.mode().configName()
+              + (sync ? " --sync-quorum " + configured.syncQuorum() : "");
+      check(
+          "replication.mode",
+          configured.mode().configName(),
+          effective.getMode(),
+          command,
+          warnings);
+    }
+    if (effective.getMode().equals("sync")) {
+      String command = "mode sync --sync-quorum " + configured.syncQuorum();
+      check(
+          "replication.sync_quorum",
+          configured.syncQuorum(),
+          effective.getSyncQuorum(),
+          command,
+          warnings);
+    }
+    check(
+        "replication.auto_failover",
+        configured.autoFailover(),
+        effective.getAutoFailover(),
+        "auto-failover " + (configured.autoFailover() ? "on" : "off"),
+        warnings);
+    boolean primary = replicator.membership().voters().contains(replicator.self());
+    if (!effective.getAutoFailover() && configured.role() == ReplicationRole.PRIMARY && !primary) {
+      check("replication.role", "primary", "replica", "promote --node " + name(), warnings);
+    } else if (!effective.getAutoFailover()
+        && configured.role() == ReplicationRole.REPLICA
+        && primary) {
+      check("replication.role", "replica", "primary", "promote --node NODE", warnings);
+    }
+  }
+
+  private void check(
+      String key, Object configured, Object effective, String subcommand, List<String> warnings) {
+    if (config.explicitKeys().contains(key) && !configured.equals(effective)) {
+      warnings.add(warning(key, configured, effective, "quorate replication " + subcommand));
+    }
+  }
+
+  /**
+   * Adds a warning for each cluster-wide setting whose local value differs from the leader's value,
+   * which is the one in effect. See {@link SettingsPublisher}.
+   */
+  private void checkReplicated(ReplicatedSettings effective, List<String> warnings) {
+    if (replicator.leadership().isLeader()) {
+      return;
+    }
+    NodeConfig.ChangeLog changes = config.changeLog();
+    boolean suspendedForFullDisks = effective.changeLogBytes() == 1;
+    if (!suspendedForFullDisks) {
+      checkReplicated(
+          "change_log.operations",
+          changes.operations(),
+          effective.changeLogOperations(),
+          "",
+          warnings);
+      checkReplicated(
+          "change_log.bytes", changes.bytes(), effective.changeLogBytes(), "", warnings);
+    }
+    checkReplicated(
+        "change_log.age", changes.age().toMillis(), effective.changeLogAgeMs(), "ms", warnings);
+    checkReplicated(
+        "session.ttl", config.session().ttl().toMillis(), effective.sessionTtlMs(), "ms", warnings);
+  }
+
+  private void checkReplicated(
+      String key, long configured, long effective, String unit, List<String> warnings) {
+    if (config.explicitKeys().contains(key) && configured != effective) {
+      warnings.add(
+          "%s is %d%s in the configuration, but the leader's value %d%s is in effect; set the same value on all nodes and restart the leader, or run `quorate %s %s`"
+              .formatted(
+                  key,
+                  configured,
+                  unit,
+                  effective,
+                  unit,
+                  replicator.commitPolicy().hasPrimary()
+                      ? "replication promote --node"
+                      : "leader transfer",
+                  name()));
+    }
+  }
+
+  private static String warning(String key, Object configured, Object effective, String command) {
+    return "%s is %s in the configuration, but %s is in effect; change the configuration, or run `%s`"
+        .formatted(key, configured, effective, command);
+  }
+
+  private String name() {
+    return replicator.membership().nameOf(replicator.self());
+  }
+}

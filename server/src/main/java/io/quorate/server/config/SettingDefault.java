@@ -1,0 +1,47 @@
+package io.quorate.server.config;
+
+import java.util.List;
+import java.util.function.Function;
+
+/** Determines the value of a setting that is not set explicitly. */
+sealed interface SettingDefault<T> {
+
+  record Required<T>() implements SettingDefault<T> {}
+
+  record Constant<T>(T value) implements SettingDefault<T> {}
+
+  record ByPreset<T>(T lan, T wan, T ci) implements SettingDefault<T> {
+    T of(Preset preset) {
+      return switch (preset) {
+        case LAN -> lan;
+        case WAN -> wan;
+        case CI -> ci;
+      };
+    }
+  }
+
+  /** A default that depends on whether {@code replication.role} is set. */
+  record ByRole<T>(SettingDefault<T> withoutRole, SettingDefault<T> withRole)
+      implements SettingDefault<T> {
+    SettingDefault<T> of(ReplicationRole role) {
+      return role == ReplicationRole.NONE ? withoutRole : withRole;
+    }
+  }
+
+  /**
+   * A default computed from other settings, which must come earlier in {@link SettingCatalog#ALL}.
+   * {@code description} describes the derivation to users, for example "listen.base_port + 1".
+   */
+  record Derived<T>(
+      List<Setting<?>> dependencies, String description, Function<ResolvedSettings, T> compute)
+      implements SettingDefault<T> {
+    public Derived {
+      dependencies = List.copyOf(dependencies);
+    }
+
+    /** Returns a default that equals the value of another setting. */
+    static <T> Derived<T> sameAs(Setting<T> key) {
+      return new Derived<>(List.of(key), key.name(), settings -> settings.get(key));
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package io.quorate.server.node;
+
+import io.quorate.server.api.StartupException;
+import io.quorate.server.config.NodeConfig;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+
+/**
+ * Checks that the Raft port is free before Ratis binds it. If the port is in use, Ratis exits the
+ * process or hangs.
+ */
+final class RaftPortCheck {
+  private RaftPortCheck() {}
+
+  static void check(NodeConfig.Listen listen) {
+    String host = listen.host();
+    int port = listen.raftPort();
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(host, port));
+    } catch (IOException e) {
+      throw new StartupException(
+          "port %s:%d cannot be opened: %s. Either another process is using it or the address does not belong to this machine; check listen.raft_port"
+              .formatted(host, port, e.getMessage()),
+          e);
+    }
+  }
+}

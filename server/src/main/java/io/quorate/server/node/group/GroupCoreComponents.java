@@ -1,0 +1,253 @@
+package io.quorate.server.node.group;
+
+import io.quorate.command.Entry;
+import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.cluster.LogEntryVersions;
+import io.quorate.server.cluster.MemberCache;
+import io.quorate.server.cluster.failover.FastFailover;
+import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.config.IntendedRole;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TuningConstants;
+import io.quorate.server.metrics.Metrics;
+import io.quorate.server.raft.AutoFailoverCommitPolicy;
+import io.quorate.server.raft.CommitPolicySelector;
+import io.quorate.server.raft.ElectionPriority;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.ratis.PeerAddressRegistry;
+import io.quorate.server.raft.ratis.RaftMemberSupervisor;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.replication.snapshot.CheckpointFetcher;
+import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.request.write.EarlyAckPolicy;
+import io.quorate.server.request.write.Proposer;
+import io.quorate.server.storage.datadir.GroupDirectory;
+import io.quorate.server.storage.disk.DiskSpace;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.StateMachineResources;
+import io.quorate.server.transport.peer.CheckpointClient;
+import io.quorate.server.transport.peer.PeerConnectionManager;
+import io.quorate.server.transport.peer.PeerRequestDispatcher;
+import io.quorate.server.transport.rpc.Dialer;
+import io.quorate.session.SessionCapacity;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicated state machine of a group: the local state, the Raft member, the peer connections
+ * and the proposer. The other parts of a {@link Group} are built on these components, and register
+ * their metrics, status fields and peer handlers here while the group is being constructed.
+ */
+final class GroupCoreComponents {
+  static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
+
+  final NodeContext node;
+  final NodeConfig config;
+  final GroupDirectory directory;
+
+  /**
+   * The resources that the group's components have opened or started. They are closed in reverse
+   * order.
+   */
+  final CloseableStack resources;
+
+  /** Whether this node is a witness, which stores the log but no data. */
+  final boolean witness;
+
+  final Metrics metrics;
+  final LocalState state;
+  final CheckpointFetcher fetcher;
+  final ReplicationTracker tracker;
+  final PeerAddressRegistry registry;
+  final MemberCache memberCache;
+  final StateMachineRecovery recovery;
+  final Ticker ticker;
+  final RatisGroup replicator;
+  final RaftMemberSupervisor supervisor;
+  final PeerConnectionManager peerConnections;
+  final PeerRequestDispatcher dispatcher;
+  final FastFailover failover;
+  final LogEntryVersions versions;
+  final Proposer proposer;
+
+  /**
+   * The callbacks through which the group's components add their fields to this node's status. They
+   * run in order.
+   */
+  final List<Consumer<NodeStatus.Builder>> statusFields = new ArrayList<>();
+
+  private volatile Runnable emptyStateListener = () -> {};
+
+  GroupCoreComponents(NodeContext node, GroupSpec group, CloseableStack resources)
+      throws IOException {
+    this.node = node;
+    this.config = node.config();
+    this.directory = node.directory().groupDirectory(group.groupId());
+    this.resources = resources;
+    String nodeId = node.directory().nodeId();
+    this.metrics = resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId));
+    this.state = new LocalState(newSingleThreadExecutor("quorate-applied"));
+    this.witness = directory.isWitness(config.node().role() == IntendedRole.WITNESS);
+    CheckpointClient client =
+        new CheckpointClient(
+            node.members(), () -> CheckpointServer.readerId(nodeId, witness), CHECKPOINT_TIMEOUT);
+    this.fetcher =
+        resources.add(
+            new CheckpointFetcher(
+                directory.root(), client, node.transfer(), node.checkpointBytesReceived()));
+    this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-concerns"));
+    this.registry =
+        new PeerAddressRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
+    registry.onAnnouncement(node.profile().address(nodeId));
+    this.memberCache = new MemberCache(state, registry);
+    this.recovery =
+        resources.add(StateMachineRecovery.prepare(config, node.directory(), group, fetcher));
+    recovery.unusableReason().ifPresent(state::halt);
+    state.recordHaltsWith(recovery::recordHalt);
+    this.ticker = resources.add(new Ticker());
+    this.replicator =
+        new RatisGroup(
+            node.ratis(),
+            RaftSettingsFactory.config(config, node.directory().groups()),
+            group,
+            new StateMachineResources(state, this::openState, recovery, witness),
+            tracker,
+            registry::peers,
+            ticker);
+    resources.add(replicator);
+    if (node.directory().isResuming(group)) {
+      replicator.requireConfirmation();
+    }
+    DiskSpaceMonitor disk = node.disk();
+    this.supervisor =
+        resources.add(new RaftMemberSupervisor(replicator, state, disk::hasReserve, disk::release));
+    this.peerConnections =
+        resources.add(
+            new PeerConnectionManager(
+                replicator,
+                Dialer.plaintext(),
+                ticker,
+                config.replication().reconnectDelay(),
+                LoggerFactory.getLogger(PeerConnectionManager.class)));
+    this.dispatcher = new PeerRequestDispatcher(replicator, () -> state.haltReason() == null);
+    replicator.useCommitPolicy(
+        new CommitPolicySelector(
+            replicator,
+            config.replication(),
+            new AutoFailoverCommitPolicy.Peers(
+                memberCache::isWitness,
+                memberCache::hasData,
+                memberCache::isIntendedVoter,
+                peerConnections::isUp)));
+    this.failover =
+        resources.add(
+            new FastFailover(
+                replicator,
+                replicator.electionControl(),
+                peerConnections,
+                config.election().fastFailover(),
+                witness ? ElectionPriority.WITNESS : config.election().priority(),
+                LoggerFactory.getLogger(FastFailover.class)));
+    // Once any promotion has taken place, the log entry format that was released together with the
+    // promotion feature is safe to use. Every node that can take part in a promotion supports that
+    // format.
+    this.versions =
+        new LogEntryVersions(
+            () ->
+                Math.max(
+                    state.query(Engine::entryVersion).orElse(1),
+                    replicator.origin().lineage() == null ? 1 : Entry.REPLICA_SETS));
+    this.proposer = resources.add(newProposer());
+
+    metrics.raft(replicator, state);
+    metrics.witness(witness);
+    metrics.peerConnections(replicator, peerConnections::roundTrip);
+  }
+
+  private ExecutorService newSingleThreadExecutor(String name) {
+    ExecutorService thread =
+        Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
+    resources.add(thread::shutdown);
+    return thread;
+  }
+
+  private Proposer newProposer() {
+    return new Proposer(
+        replicator,
+        new Proposer.Bounds(
+            config.proposals().maxQueueOperations(),
+            config.proposals().maxQueueBytes(),
+            TuningConstants.ENTRY_OPERATIONS,
+            TuningConstants.ENTRY_BYTES,
+            TuningConstants.ENTRIES_IN_FLIGHT),
+        versions::usable,
+        () -> state.query(Engine::timeMs).orElse(0L),
+        System::currentTimeMillis,
+        System::nanoTime,
+        metrics::entryProposed,
+        ticker,
+        new EarlyAckPolicy(
+            () -> replicator.commitPolicy().acknowledgesEarly(),
+            (session, timeMs) ->
+                state
+                    .query(engine -> engine.sessionCapacity(session, timeMs))
+                    .orElse(SessionCapacity.NONE)));
+  }
+
+  private Engine openState() {
+    Engine engine = recovery.get();
+    if (engine.applied().equals(TermIndex.NONE)) {
+      emptyStateListener.run();
+    }
+    return engine;
+  }
+
+  /** Sets the listener that runs whenever the state machine is opened and contains no data. */
+  void onEmptyState(Runnable listener) {
+    emptyStateListener = listener;
+  }
+
+  /**
+   * Returns the sequence number of the last applied operation, or 0 while the state machine is
+   * closed.
+   */
+  long operations() {
+    return state.query(Engine::operations).orElse(0L);
+  }
+
+  boolean isDiskFull() {
+    return node.disk().space() == DiskSpace.FULL;
+  }
+
+  boolean isLeader() {
+    return replicator.leadership().isLeader();
+  }
+
+  /** Stops serving the local state because it is damaged, and advises the operator to resync. */
+  void halt(String reason) {
+    state.halt(reason + ". " + RaftMemberSupervisor.RESYNC_ADVICE);
+  }
+
+  /**
+   * Runs a task periodically on the node's shared timer thread until the Raft group is closed. The
+   * task must not block.
+   */
+  void onTick(PeriodicTask.Task task) {
+    resources.add(ticker.register(task));
+  }
+}

@@ -1,6 +1,0 @@
-package io.quorate.server.raft;
-
-/** The policy of consensus mode, in which a write waits for a majority of the voters. */
-public enum MajorityCommit implements CommitPolicy {
-  INSTANCE
-}

@@ -1,0 +1,71 @@
+package io.quorate.server.replication.monitor;
+
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.transport.peer.PeerTransport;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Tracks the highest log index that every member has stored. The leader computes the index and
+ * sends it to the followers, because any of them may become the next leader and have to serve a
+ * member that was down (design 005).
+ */
+public final class MinMatchIndexTracker implements PeriodicTask.Task {
+  private static final long SEND_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private final Consensus replicator;
+  private final LongSupplier matchIndex;
+  private final PeerTransport transport;
+  private final LongSupplier nanoTime;
+  private long lastSentNanos; // accessed only by the ticker thread
+  private volatile long index = -1;
+
+  /**
+   * Creates an instance.
+   *
+   * @param matchIndex supplies, on the leader, the lowest match index among the other members
+   */
+  public MinMatchIndexTracker(
+      Consensus replicator,
+      LongSupplier matchIndex,
+      PeerTransport transport,
+      LongSupplier nanoTime) {
+    this.replicator = replicator;
+    this.matchIndex = matchIndex;
+    this.transport = transport;
+    this.nanoTime = nanoTime;
+    this.lastSentNanos = nanoTime.getAsLong() - SEND_INTERVAL_NANOS;
+  }
+
+  /**
+   * Returns the index up to which every other member has synced the log to disk, or -1 if it is
+   * unknown.
+   */
+  public long index() {
+    return index;
+  }
+
+  /** Records the lowest match index among the members, as sent by the leader. Thread-safe. */
+  public void onLeaderUpdate(long minIndex) {
+    index = minIndex;
+  }
+
+  @Override
+  public void run() {
+    long now = nanoTime.getAsLong();
+    if (now - lastSentNanos < SEND_INTERVAL_NANOS || !replicator.leadership().isLeader()) {
+      return;
+    }
+    lastSentNanos = now;
+    long minIndex = matchIndex.getAsLong();
+    index = minIndex;
+    PeerFrame frame =
+        PeerFrame.newBuilder()
+            .setMinMatchIndex(
+                io.quorate.proto.internal.v1.MinMatchIndex.newBuilder().setMatchIndex(minIndex))
+            .build();
+    replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
+  }
+}

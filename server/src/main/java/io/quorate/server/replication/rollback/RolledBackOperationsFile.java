@@ -1,0 +1,219 @@
+package io.quorate.server.replication.rollback;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.KvOperation;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.Collection;
+import io.quorate.server.api.DocumentJson;
+import io.quorate.server.raft.ratis.log.OfflineLogEditor;
+import io.quorate.store.DurableFiles;
+import java.io.BufferedReader;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Writes the client operations that are in a node's log but not in the cluster's new history to a
+ * file, as one JSON object per line. A key or value that is not valid UTF-8 is stored in {@code
+ * key_base64} or {@code value_base64}.
+ */
+final class RolledBackOperationsFile implements AutoCloseable {
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final BufferedWriter out;
+  private long operations;
+
+  private RolledBackOperationsFile(BufferedWriter out) {
+    this.out = out;
+  }
+
+  /**
+   * Writes the operations after {@code end} to a file, replacing any previous content. The file is
+   * durable when this method returns.
+   *
+   * @param logDirectory the directory of a Raft log that is not open
+   * @param end the position at which the histories diverge, compared by term and then by index
+   * @return the number of operations written
+   */
+  static long write(Path logDirectory, TermIndex end, Path file) throws IOException {
+    long operations;
+    try (RolledBackOperationsFile writes =
+        new RolledBackOperationsFile(Files.newBufferedWriter(file))) {
+      OfflineLogEditor.forEachAfter(
+          logDirectory,
+          -1,
+          (position, entry) -> {
+            if (position.compareTo(end) > 0) {
+              writes.entry(position, entry);
+            }
+          });
+      operations = writes.operations;
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    DurableFiles.sync(file);
+    return operations;
+  }
+
+  /**
+   * Returns the position of the last operation in the file, or empty if the file is empty or
+   * missing.
+   */
+  static Optional<TermIndex> last(Path file) {
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+      for (long size = 4096; ; size *= 4) { // read more until the last line is complete
+        byte[] end = new byte[Math.toIntExact(Math.min(size, in.length()))];
+        in.seek(in.length() - end.length);
+        in.readFully(end);
+        List<String> lines = new String(end, StandardCharsets.UTF_8).lines().toList();
+        if (lines.isEmpty()) {
+          return Optional.empty();
+        }
+        if (lines.size() > 1 || end.length == in.length()) {
+          JsonNode line = JSON.readTree(lines.getLast());
+          return Optional.of(
+              new TermIndex(line.path("term").asLong(), line.path("index").asLong()));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Reads the log position and ID of each operation in the file. Returns an empty list if the file
+   * does not exist.
+   */
+  static List<ChangeHeader> operations(Path file) throws IOException {
+    var operations = new ArrayList<ChangeHeader>();
+    if (Files.exists(file)) {
+      try (BufferedReader in = Files.newBufferedReader(file)) {
+        for (String text = in.readLine(); text != null; text = in.readLine()) {
+          JsonNode line = JSON.readTree(text);
+          operations.add(
+              ChangeHeader.newBuilder()
+                  .setTerm(line.path("term").asLong())
+                  .setIndex(line.path("index").asLong())
+                  .setSessionId(line.path("session").asLong())
+                  .setSequence(line.path("sequence").asLong())
+                  .build());
+        }
+      }
+    }
+    return operations;
+  }
+
+  private void entry(TermIndex position, Entry entry) {
+    for (ProposedCommand proposed : entry.commands()) {
+      Command command = proposed.command();
+      if (command instanceof KvOperation || command instanceof DocumentOperation) {
+        ObjectNode line = JSON.createObjectNode();
+        line.put("term", position.term());
+        line.put("index", position.index());
+        line.put("time", Instant.ofEpochMilli(entry.wallMs()).toString());
+        line.put("session", proposed.sessionId());
+        line.put("sequence", proposed.sequence());
+        switch (command) {
+          case KvOperation.Transaction transaction -> describe(transaction, line);
+          case KvOperation.Step step -> describe(step, line);
+          case DocumentOperation.CreateCollection(Collection collection) ->
+              line.put("operation", "create_collection")
+                  .put("collection", collection.getName())
+                  .put("dimension", collection.getDimension())
+                  .put("metric", collection.getMetric().name())
+                  .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
+          case DocumentOperation.DropCollection(String name) ->
+              line.put("operation", "drop_collection").put("collection", name);
+          default -> throw new IllegalStateException("not a key or document operation: " + command);
+        }
+        write(line);
+        operations++;
+      }
+    }
+  }
+
+  private void write(ObjectNode line) {
+    try {
+      out.write(JSON.writeValueAsString(line));
+      out.newLine();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void describe(KvOperation.Transaction transaction, ObjectNode json) {
+    json.put("operation", "transaction");
+    json.put("conditions", transaction.compares().toString());
+    var then = json.putArray("then");
+    transaction.then().forEach(step -> describe(step, then.addObject()));
+    var otherwise = json.putArray("otherwise");
+    transaction.otherwise().forEach(step -> describe(step, otherwise.addObject()));
+  }
+
+  private static void describe(KvOperation.Step step, ObjectNode json) {
+    switch (step) {
+      case KvOperation.Put put -> {
+        json.put("operation", "put");
+        put(json, "key", put.key());
+        put(json, "value", put.value());
+      }
+      case KvOperation.Delete delete -> {
+        json.put("operation", "delete");
+        put(json, "key", delete.key());
+      }
+      case KvOperation.DeleteRange range -> {
+        json.put("operation", "delete_range");
+        put(json, "start", range.start());
+        put(json, "end", range.end());
+      }
+      case KvOperation.Get get -> {
+        json.put("operation", "get");
+        put(json, "key", get.key());
+      }
+      case DocumentOperation.Put put -> {
+        json.put("operation", "put_documents").put("collection", put.collection());
+        var documents = json.putArray("documents");
+        put.documents().forEach(document -> documents.add(DocumentJson.of(document)));
+      }
+      case DocumentOperation.Delete delete -> {
+        json.put("operation", "delete_documents").put("collection", delete.collection());
+        json.putPOJO("ids", delete.ids()).set("filter", DocumentJson.of(delete.filter()));
+      }
+    }
+  }
+
+  private static void put(ObjectNode json, String name, Bytes bytes) {
+    byte[] array = bytes.array();
+    try {
+      json.put(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(array)).toString());
+    } catch (CharacterCodingException e) {
+      json.put(name + "_base64", array);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    out.close();
+  }
+}

@@ -1,0 +1,252 @@
+package io.quorate.server.request.read;
+
+import static io.quorate.command.KeyValueCodec.encode;
+
+import com.google.protobuf.ByteString;
+import io.quorate.command.Bytes;
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.KeyValue;
+import io.quorate.command.KeyValueCodec;
+import io.quorate.command.Limits;
+import io.quorate.command.TooLargeException;
+import io.quorate.document.NoSuchCollectionException;
+import io.quorate.document.SearchIndex;
+import io.quorate.engine.StateView;
+import io.quorate.lease.LeaseInfo;
+import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.LeaseListResult;
+import io.quorate.proto.v1.ListChanges;
+import io.quorate.proto.v1.MultiGetResult;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import java.util.List;
+import java.util.Optional;
+
+/** A read request that can be served from a single snapshot of this node's data. */
+sealed interface ReadQuery {
+  int MAX_KEYS = 1000;
+  long MAX_BYTES = 4L << 20;
+  int MAX_LEASES = 1000;
+
+  /**
+   * Runs the query against a snapshot of the data and the search indexes, and stores the result in
+   * the reply.
+   */
+  void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply);
+
+  /** Returns whether the query may be too slow to run on the caller's thread. */
+  boolean isLongRunning();
+
+  /**
+   * Converts a read request to a query. Scan requests are not supported. Throws {@code
+   * INVALID_ARGUMENT} or {@code TOO_LARGE} if the request is invalid or exceeds a limit.
+   */
+  static ReadQuery of(ReadRequest request, RequestContext call) {
+    return switch (request.getKindCase()) {
+      case GET -> new SingleKey(key(request.getGet().getKey()), call.memory());
+      case MULTI_GET -> {
+        if (request.getMultiGet().getKeysCount() > MAX_KEYS) {
+          throw RequestException.tooLarge(
+              request.getMultiGet().getKeysCount()
+                  + " keys in one read; at most "
+                  + MAX_KEYS
+                  + " are allowed");
+        }
+        yield new MultiKey(
+            request.getMultiGet().getKeysList().stream().map(ReadQuery::key).toList(),
+            call.memory());
+      }
+      case LEASE_GET -> new SingleLease(request.getLeaseGet().getLeaseId());
+      case LEASE_LIST -> {
+        long limit = Integer.toUnsignedLong(request.getLeaseList().getLimit());
+        yield new Leases(
+            request.getLeaseList().getFrom(),
+            limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES));
+      }
+      case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
+          new Documents(request, call.deadline());
+      case LIST_CHANGES -> {
+        ListChanges list = request.getListChanges();
+        if (list.getAfterTerm() < 0 || list.getAfterIndex() < 0 || list.getFrom() < 0) {
+          throw RequestException.invalid("term, index and counter must be less than 2^63");
+        }
+        yield new Changes(list);
+      }
+      case SCAN -> throw new IllegalArgumentException("a scan is not a query");
+      case KIND_NOT_SET ->
+          throw RequestException.invalid(
+              "the read request is empty or has a type that this version does not support");
+    };
+  }
+
+  static Bytes key(ByteString wire) {
+    if (wire.isEmpty() || wire.size() > Limits.KEY_BYTES) {
+      throw RequestException.invalid(
+          "key of " + wire.size() + " bytes; 1 to " + Limits.KEY_BYTES + " are allowed");
+    }
+    return KeyValueCodec.bytes(wire);
+  }
+
+  /**
+   * Converts a stored key-value pair to the result of a get, and reserves memory for it until the
+   * reply is sent.
+   */
+  static GetResult result(Optional<KeyValue> found, RequestMemoryLimiter.Reservation memory) {
+    found.ifPresent(record -> memory.grow(record.key().size() + record.value().size()));
+    return found
+        .map(record -> GetResult.newBuilder().setFound(true).setKv(encode(record)).build())
+        .orElseGet(GetResult::getDefaultInstance);
+  }
+
+  private static io.quorate.proto.v1.LeaseInfo result(LeaseInfo lease) {
+    return io.quorate.proto.v1.LeaseInfo.newBuilder()
+        .setLeaseId(lease.leaseId())
+        .setTtlMs(lease.ttlMs())
+        .setRemainingMs(lease.remainingMs())
+        .setKeys(lease.keys())
+        .setFound(true)
+        .build();
+  }
+
+  /** Reads a single key. */
+  record SingleKey(Bytes key, RequestMemoryLimiter.Reservation memory) implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      reply.setGet(result(view.get(key), memory));
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return false;
+    }
+  }
+
+  /** Reads several keys from the same snapshot, and returns the results in request order. */
+  record MultiKey(List<Bytes> keys, RequestMemoryLimiter.Reservation memory) implements ReadQuery {
+    /**
+     * The number of keys to read from storage at once. The number is small because each value can
+     * be up to 1 MiB, and values count toward the memory limit only after they have been read.
+     */
+    private static final int LOOKUP_BATCH_SIZE = 4;
+
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      var results = MultiGetResult.newBuilder();
+      long bytes = 0;
+      for (int from = 0; from < keys.size(); from += LOOKUP_BATCH_SIZE) {
+        List<Bytes> batch = keys.subList(from, Math.min(keys.size(), from + LOOKUP_BATCH_SIZE));
+        for (Optional<KeyValue> found : view.getAll(batch)) {
+          bytes +=
+              found.map(record -> (long) record.value().size() + record.key().size()).orElse(0L);
+          if (bytes > MAX_BYTES) {
+            throw RequestException.tooLarge(
+                "the values of these keys exceed " + MAX_BYTES + " bytes; request fewer keys");
+          }
+          results.addResults(result(found, memory));
+        }
+      }
+      reply.setMultiGet(results);
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return true;
+    }
+  }
+
+  /** A query that lists collections, or that fetches, filters or searches documents. */
+  record Documents(ReadRequest request, Deadline deadline) implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      try {
+        switch (request.getKindCase()) {
+          case LIST_COLLECTIONS ->
+              reply.setCollections(view.collections(request.getListCollections(), indexes));
+          case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
+          case QUERY_DOCUMENTS ->
+              reply.setDocuments(view.documents(request.getQueryDocuments(), this::checkDeadline));
+          default ->
+              reply.setSearch(
+                  view.search(request.getSearchDocuments(), indexes, this::checkDeadline));
+        }
+      } catch (TooLargeException e) {
+        throw RequestException.tooLarge(String.valueOf(e.getMessage()));
+      } catch (InvalidCommandException e) {
+        throw RequestException.invalid(String.valueOf(e.getMessage()));
+      } catch (NoSuchCollectionException e) {
+        throw RequestException.notFound(String.valueOf(e.getMessage()));
+      }
+    }
+
+    /** Aborts the query with {@code TIMEOUT} if the caller's deadline has passed. */
+    private void checkDeadline() {
+      if (deadline.isPast()) {
+        throw RequestException.timeout(
+            Outcome.NOT_APPLIED, "the deadline passed while reading documents");
+      }
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return !request.hasGetDocuments() || request.getGetDocuments().getIdsCount() > 1;
+    }
+  }
+
+  /**
+   * A query that reads one page of the log of recent changes. The results do not include the
+   * changed values.
+   */
+  record Changes(ListChanges request) implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      reply.setChanges(view.changes(request));
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return true;
+    }
+  }
+
+  /** Reads a single lease. */
+  record SingleLease(long id) implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      reply.setLease(
+          view.lease(id)
+              .map(ReadQuery::result)
+              .orElseGet(() -> io.quorate.proto.v1.LeaseInfo.newBuilder().setLeaseId(id).build()));
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return false;
+    }
+  }
+
+  /** Lists one page of leases in ID order, along with the ID at which the next page starts. */
+  record Leases(long from, int limit) implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      var leases = LeaseListResult.newBuilder();
+      for (LeaseInfo lease : view.leases(from, limit + 1)) {
+        if (leases.getLeasesCount() < limit) {
+          leases.addLeases(result(lease));
+        } else {
+          leases.setNext(lease.leaseId());
+        }
+      }
+      reply.setLeases(leases);
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return true;
+    }
+  }
+}

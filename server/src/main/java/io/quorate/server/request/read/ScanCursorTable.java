@@ -1,0 +1,257 @@
+package io.quorate.server.request.read;
+
+import io.quorate.command.Bytes;
+import io.quorate.engine.StateView;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.storage.state.StateAccess;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the snapshots that paginated scans have pinned, so that all pages of a scan see the same
+ * data.
+ *
+ * <p>A pinned snapshot keeps old record versions on disk, so the number of snapshots and their idle
+ * time are limited. When the table is full, it evicts the least recently used snapshot, preferring
+ * scans that have finished or never requested a second page. All snapshots are dropped when the
+ * local state is replaced. Thread-safe.
+ */
+final class ScanCursorTable implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ScanCursorTable.class);
+
+  /**
+   * How long the snapshot of a finished scan is kept, in case the client requests the last page
+   * again.
+   */
+  private static final Duration FINISHED_IDLE_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Comparator<Pin> EVICTION_ORDER =
+      Comparator.comparing((Pin pin) -> pin.continued && !pin.finished)
+          .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed));
+
+  private final StateAccess state;
+  private final String self;
+  private final CursorLimits limits;
+  private final LongSupplier nanoTime;
+  private final SecureRandom random = new SecureRandom();
+  private final Map<Long, Pin> pins = new HashMap<>(); // guarded by this
+  private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-pages");
+
+  ScanCursorTable(StateAccess state, String self, CursorLimits limits, LongSupplier nanoTime) {
+    this.state = state;
+    this.self = self;
+    this.limits = limits;
+    this.nanoTime = nanoTime;
+    var _ = timer.scheduleWithFixedDelay(this::sweep, 1, 1, TimeUnit.SECONDS);
+  }
+
+  /**
+   * Keeps the given snapshot open for the later pages of a scan, and takes ownership of it. If too
+   * many snapshots are open, another scan's snapshot is evicted.
+   */
+  Pin pin(StateView view, long generation, ResponseHeader header) {
+    sweep();
+    Pin pin;
+    Optional<Pin> evicted = Optional.empty();
+    synchronized (this) {
+      if (pins.size() >= limits.maxCursors()) {
+        evicted = pins.values().stream().min(EVICTION_ORDER);
+        evicted.ifPresent(old -> pins.remove(old.id));
+      }
+      long id;
+      do {
+        id = random.nextLong();
+      } while (id == 0 || pins.containsKey(id));
+      pin = new Pin(id, view, generation, header);
+      pins.put(id, pin);
+    }
+    evicted.ifPresent(this::closeQuietly);
+    return pin;
+  }
+
+  /** Returns the pinned snapshot that a page token refers to, or throws {@code PAGE_EXPIRED}. */
+  Pin find(PageToken token) {
+    if (!token.node().equals(self)) {
+      throw expired("the scan is pinned on another node");
+    }
+    if (token.generation() != state.generation()) {
+      throw expired("this node's state was replaced after the scan started");
+    }
+    sweep();
+    synchronized (this) {
+      Pin pin = pins.get(token.pin());
+      if (pin == null) {
+        throw expired(
+            "the scan's snapshot was released: the scan finished, was idle for "
+                + limits.idleTimeout().toSeconds()
+                + " s, or was evicted by newer scans (the limit is "
+                + limits.maxCursors()
+                + ")");
+      }
+      return pin;
+    }
+  }
+
+  /**
+   * Releases the snapshot of a scan that the client does not want to continue. Does nothing if this
+   * node does not hold that snapshot.
+   */
+  void release(PageToken token) {
+    Pin pin;
+    synchronized (this) {
+      pin = token.node().equals(self) ? pins.get(token.pin()) : null;
+    }
+    if (pin != null) {
+      pin.close();
+    }
+  }
+
+  synchronized int size() {
+    return pins.size();
+  }
+
+  /**
+   * Releases the snapshots of scans that have been idle for too long. Also releases snapshots that
+   * became invalid because this node's database was replaced, for example by a copy from another
+   * node.
+   */
+  void sweep() {
+    List<Pin> expiredPins = new ArrayList<>();
+    synchronized (this) {
+      for (Pin pin : pins.values()) {
+        if (pin.isExpired()) {
+          expiredPins.add(pin);
+        }
+      }
+    }
+    expiredPins.forEach(this::closeQuietly);
+  }
+
+  private void closeQuietly(Pin pin) {
+    try {
+      pin.close();
+    } catch (RuntimeException e) { // rethrowing would cancel the periodic task
+      LOG.warn("failed to close a pinned scan snapshot", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+    List<Pin> all;
+    synchronized (this) {
+      all = List.copyOf(pins.values());
+    }
+    all.forEach(this::closeQuietly);
+  }
+
+  static RequestException expired(String reason) {
+    return RequestException.of(
+        ErrorCode.PAGE_EXPIRED, Outcome.NOT_APPLIED, reason + "; start the scan again");
+  }
+
+  /** The snapshot that is kept open for one paginated scan. Its pages are read one at a time. */
+  final class Pin implements AutoCloseable {
+    private final long id;
+    private final long generation;
+    private final ResponseHeader header;
+    private final Object readLock = new Object();
+    private @Nullable StateView view; // guarded by readLock
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
+    private volatile long lastUsed = nanoTime.getAsLong();
+    private volatile boolean continued;
+    private volatile boolean finished;
+
+    private Pin(long id, StateView view, long generation, ResponseHeader header) {
+      this.id = id;
+      this.view = view;
+      this.generation = generation;
+      this.header = header;
+    }
+
+    /** Returns the response header of the first page, which also applies to all later pages. */
+    ResponseHeader header() {
+      return header;
+    }
+
+    PageToken token(ScanRange range, Bytes resume) {
+      return new PageToken(id, generation, self, range.hash(), resume);
+    }
+
+    /**
+     * Runs a page read after the earlier ones have completed, so that a scan never occupies more
+     * than one thread, even if the client retries pages.
+     */
+    synchronized <T> CompletableFuture<T> runSerially(Supplier<T> page, Executor executor) {
+      CompletableFuture<T> next = last.handleAsync((_, _) -> page.get(), executor);
+      last = next.handle((_, _) -> true); // do not retain the page in memory
+      return next;
+    }
+
+    /** Runs a query on the snapshot, or throws {@code PAGE_EXPIRED} if the snapshot has expired. */
+    <T> T read(Function<StateView, T> query) {
+      synchronized (readLock) {
+        if (view == null || isExpired()) {
+          close();
+          throw expired(
+              "the scan's snapshot was released: this node's state was replaced, or the scan was"
+                  + " idle for "
+                  + limits.idleTimeout().toSeconds()
+                  + " s");
+        }
+        continued = true;
+        lastUsed = nanoTime.getAsLong();
+        T result = query.apply(view);
+        lastUsed = nanoTime.getAsLong();
+        return result;
+      }
+    }
+
+    /**
+     * Marks the scan as finished. The snapshot is retained briefly in case the last reply is lost.
+     */
+    void markFinished() {
+      finished = true;
+    }
+
+    private boolean isExpired() {
+      long idleNanos = limits.idleTimeout().toNanos();
+      return nanoTime.getAsLong() - lastUsed
+              >= (finished ? Math.min(idleNanos, FINISHED_IDLE_TIMEOUT.toNanos()) : idleNanos)
+          || generation != state.generation();
+    }
+
+    @Override
+    public void close() {
+      synchronized (ScanCursorTable.this) {
+        pins.remove(id);
+      }
+      synchronized (readLock) {
+        if (view != null) {
+          view.close();
+          view = null;
+        }
+      }
+    }
+  }
+}

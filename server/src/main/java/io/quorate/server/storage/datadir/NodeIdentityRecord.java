@@ -1,0 +1,132 @@
+package io.quorate.server.storage.datadir;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.GroupSpec;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of {@code node.json}. The component names determine the stored JSON field names.
+ *
+ * @param nodeId the node's UUID, which is also its Raft peer ID
+ * @param created the wall-clock creation time, in ISO 8601 format
+ * @param previous the ID of the earlier identity whose log this directory lost, or null
+ * @param formed the group that the node has entered, or null if it has not entered one
+ * @param former the group of an earlier epoch whose log and state are carried over into {@code
+ *     formed}, or null
+ * @param promised the highest promotion ballot that this node has promised, or null
+ */
+record NodeIdentityRecord(
+    int format,
+    String nodeId,
+    String cluster,
+    String name,
+    String created,
+    @Nullable String previous,
+    @Nullable GroupSpec formed,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec former,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Ballot promised) {
+  /**
+   * The current format version of {@code node.json}. Version 2 introduced a separate directory for
+   * each Raft group.
+   */
+  static final int FORMAT = 2;
+
+  static final String REJOIN_ADVICE =
+      ", or move the data directory aside to rejoin as a new node. Keep it until the node has"
+          + " caught up: it may be the last copy";
+
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .enable(SerializationFeature.INDENT_OUTPUT)
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .build();
+
+  /** Creates the record of a new node, which has a random ID and has not joined a cluster yet. */
+  static NodeIdentityRecord create(String cluster, String name, @Nullable String previous) {
+    return new NodeIdentityRecord(
+        FORMAT,
+        UUID.randomUUID().toString(),
+        cluster,
+        name,
+        Instant.now().toString(),
+        previous,
+        null,
+        null,
+        null);
+  }
+
+  NodeIdentityRecord withFormat(int newFormat) {
+    return new NodeIdentityRecord(
+        newFormat, nodeId, cluster, name, created, previous, formed, former, promised);
+  }
+
+  NodeIdentityRecord withFormed(GroupSpec group) {
+    return new NodeIdentityRecord(
+        format, nodeId, cluster, name, created, previous, group, former, promised);
+  }
+
+  NodeIdentityRecord withPromised(Ballot ballot) {
+    return new NodeIdentityRecord(
+        format, nodeId, cluster, name, created, previous, formed, former, ballot);
+  }
+
+  NodeIdentityRecord withFormer(GroupSpec group) {
+    return new NodeIdentityRecord(
+        format, nodeId, cluster, name, created, previous, formed, group, promised);
+  }
+
+  byte[] toJson() {
+    try {
+      return JSON.writeValueAsBytes(this);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("cannot serialize the node record", e);
+    }
+  }
+
+  /**
+   * Parses {@code node.json}. Throws {@link StartupException} if the record is malformed,
+   * incomplete or in an unsupported format.
+   */
+  static NodeIdentityRecord parse(byte[] json, Object location) {
+    try {
+      JsonNode tree = JSON.readTree(new String(json, StandardCharsets.UTF_8));
+      int format = tree.path("format").asInt(0);
+      if (format > FORMAT) {
+        throw new StartupException(
+            location
+                + " has format "
+                + format
+                + ", but this version supports formats up to "
+                + FORMAT
+                + ": it was written by a newer Quorate; start that version or newer");
+      }
+      NodeIdentityRecord record = JSON.treeToValue(tree, NodeIdentityRecord.class);
+      if (format < 1 || record.nodeId == null || record.cluster == null || record.name == null) {
+        throw new StartupException(
+            location + " is incomplete: " + tree + "; restore it" + REJOIN_ADVICE);
+      }
+      return record;
+    } catch (JsonProcessingException e) {
+      throw new StartupException(
+          location
+              + " is not readable ("
+              + e.getOriginalMessage()
+              + "); restore it"
+              + REJOIN_ADVICE,
+          e);
+    }
+  }
+}

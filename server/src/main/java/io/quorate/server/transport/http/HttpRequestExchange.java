@@ -1,0 +1,217 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.concurrent.NodeThreads;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Fields;
+import org.eclipse.jetty.util.thread.Scheduler;
+
+/**
+ * Handles one HTTP request: reads the body, invokes the matching route and writes the response. All
+ * I/O is asynchronous, so no thread blocks on a client.
+ */
+final class HttpRequestExchange {
+  private static final String JSON = "application/json";
+  private static final byte[] NO_FIELDS = {'{', '}'};
+
+  /**
+   * The multiple of a request body's size that is reserved in memory. The body exists in up to four
+   * forms: the receive buffer, a byte array, the decoded strings and the command for the log.
+   */
+  private static final long BODY_COPIES = 4;
+
+  private final HttpConfig config;
+  private final HttpErrors errors;
+  private final RequestMemoryLimiter.Reservation memory;
+  private final Request request;
+  private final Response response;
+  private final Callback callback;
+
+  HttpRequestExchange(
+      HttpConfig config,
+      HttpErrors errors,
+      RequestMemoryLimiter.Reservation memory,
+      Request request,
+      Response response,
+      Callback callback) {
+    this.config = config;
+    this.errors = errors;
+    this.memory = memory;
+    this.request = request;
+    this.response = response;
+    this.callback = callback;
+  }
+
+  void run(Router router) {
+    // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
+    // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
+    request.addIdleTimeoutListener(_ -> false);
+    CompletableFuture<HttpReply> reply;
+    try {
+      reply = dispatch(router);
+    } catch (RuntimeException | Error e) {
+      reply = CompletableFuture.failedFuture(e);
+    }
+    // Move to Jetty's pool, so that the thread that completes the future does not have to write
+    // the response.
+    Executor executor = reply.isDone() ? Runnable::run : request.getComponents().getExecutor();
+    NodeThreads.watch(reply.exceptionally(errors::toReply).thenAcceptAsync(this::finish, executor));
+  }
+
+  void fail(RuntimeException failure) {
+    send(errors.toReply(failure));
+  }
+
+  /**
+   * Encodes a route's result as an HTTP response. Responses to writes and to status requests are
+   * exempt from the request memory limit, so that they are always delivered.
+   */
+  private HttpReply encode(Route<?, ?> route, Object content) {
+    return HttpReply.of(
+        content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
+  }
+
+  private CompletableFuture<HttpReply> dispatch(Router router) {
+    Router.Match match = router.find(request.getMethod(), request.getHttpURI().getPath());
+    config.access().check(match.route(), request.getHeaders()::get);
+    return dispatch(match.route(), match.parameters())
+        .thenApply(content -> encode(match.route(), content));
+  }
+
+  private <Q, A> CompletableFuture<A> dispatch(Route<Q, A> route, Map<String, String> parameters) {
+    Caller caller =
+        new Caller(
+            Caller.Origin.CLIENT,
+            Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request));
+    if (!route.hasBody()) {
+      return route
+          .handler()
+          .handle(
+              decodeParameters(route, parameters),
+              new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory));
+    }
+    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
+        .thenCompose(
+            body ->
+                route
+                    .handler()
+                    .handle(
+                        decode(body, route.requestType()),
+                        new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory)));
+  }
+
+  private <Q> Q decode(byte[] body, Class<Q> type) {
+    memory.grow(Json.heapBytes(body));
+    return Json.parseBody(body, type);
+  }
+
+  private boolean hasNoBody() {
+    HttpFields headers = request.getHeaders();
+    return request.getLength() <= 0
+        && !headers.contains(HttpHeader.CONTENT_TYPE)
+        && !headers.contains(HttpHeader.TRANSFER_ENCODING);
+  }
+
+  private <Q> Q decodeParameters(Route<Q, ?> route, Map<String, String> parameters) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    if (!route.isParameterless()) {
+      for (Fields.Field field : Request.extractQueryParameters(request)) {
+        fields.put(field.getName(), field.getValue());
+      }
+    }
+    fields.putAll(parameters);
+    return Json.parseParameters(fields, route.requestType());
+  }
+
+  private CompletableFuture<byte[]> readBody() {
+    String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
+    if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(JSON)) {
+      throw new HttpException(
+          415,
+          ErrorCode.INVALID_ARGUMENT,
+          "the request body must be JSON with Content-Type " + JSON + "; found " + type);
+    }
+    long contentLength = request.getLength();
+    if (contentLength > config.maxBodyBytes()) {
+      throw HttpException.tooLarge(config.maxBodyBytes());
+    }
+    if (contentLength > 0) {
+      // Reserve memory for the whole body up front. Otherwise many partially received bodies could
+      // exhaust the memory, and none of them could finish.
+      memory.grow(BODY_COPIES * contentLength);
+    }
+    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
+    BodyReader body =
+        new BodyReader(
+            request,
+            config.maxBodyBytes(),
+            contentLength < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {});
+    body.run();
+    return body.whenComplete((bytes, failure) -> timeout.cancel());
+  }
+
+  /**
+   * Reads and discards the rest of the request body, then sends the response. The body must be
+   * consumed first, because a client that is still sending it would not see the response.
+   */
+  private void finish(HttpReply reply) {
+    memory.resize(reply.size());
+    if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
+      send(reply);
+      return;
+    }
+    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
+    Content.Source.consumeAll(
+        request,
+        Callback.from(
+            () -> {
+              timeout.cancel();
+              send(reply);
+            }));
+  }
+
+  private void send(HttpReply reply) {
+    EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
+    Scheduler.Task timeout =
+        scheduleTimeout(
+            () ->
+                client.close(
+                    new TimeoutException("timed out waiting for the client to read the response")));
+    response.setStatus(reply.status());
+    reply.headers().forEach(response.getHeaders()::put);
+    response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
+    response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());
+    Content.copy(
+        Content.Source.from(reply.body().toArray(ByteBuffer[]::new)),
+        response,
+        Callback.from(timeout::cancel, callback));
+  }
+
+  /**
+   * Schedules an action to run when the timeout for slow clients expires. The caller can cancel the
+   * action through the returned task.
+   */
+  private Scheduler.Task scheduleTimeout(Runnable onTimeout) {
+    return request
+        .getComponents()
+        .getScheduler()
+        .schedule(onTimeout, config.clientTimeout().toMillis(), TimeUnit.MILLISECONDS);
+  }
+}

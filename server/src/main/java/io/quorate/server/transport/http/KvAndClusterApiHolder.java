@@ -1,0 +1,52 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the key-value API and the cluster administration API for the HTTP routes. While the node's
+ * Raft group is not running, the accessors throw UNAVAILABLE. Thread-safe.
+ */
+final class KvAndClusterApiHolder {
+  private final Supplier<String> unavailableReason;
+  private volatile @Nullable Apis apis;
+
+  private record Apis(KvApi keys, ClusterApi cluster) {}
+
+  /**
+   * Creates a holder whose APIs are not available yet.
+   *
+   * @param unavailableReason supplies the error message for requests that arrive while the node's
+   *     Raft group is not running
+   */
+  KvAndClusterApiHolder(Supplier<String> unavailableReason) {
+    this.unavailableReason = unavailableReason;
+  }
+
+  void set(KvApi keys, ClusterApi cluster) {
+    apis = new Apis(keys, cluster);
+  }
+
+  void clear() {
+    apis = null;
+  }
+
+  KvApi keys() {
+    return requireApis().keys;
+  }
+
+  ClusterApi cluster() {
+    return requireApis().cluster;
+  }
+
+  private Apis requireApis() {
+    Apis current = apis;
+    if (current == null) {
+      throw RequestException.unavailable(unavailableReason.get());
+    }
+    return current;
+  }
+}

@@ -1,0 +1,162 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.Rejected;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs reads and writes for the HTTP routes. They take the same path as gRPC requests, but have
+ * no session, so a write that a client sends twice may be applied twice.
+ *
+ * <p>HTTP clients rarely retry, so a write that was definitely not applied, for example during a
+ * leader change, is retried here until the request's deadline.
+ *
+ * @param api the supplier of the read and write APIs; throws RequestException while they are
+ *     unavailable
+ * @param isVoter a check of whether this node is a voter; may block briefly
+ */
+record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
+  /**
+   * The minimum time that must remain before the deadline for a rejected write to be retried. A
+   * retry with less time could time out, and the client would no longer know whether the write was
+   * applied.
+   */
+  private static final Duration MIN_ATTEMPT_TIME = Duration.ofSeconds(1);
+
+  private static final Executor RETRIES =
+      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, AsyncCalls.VIRTUAL_THREADS);
+
+  static final String CONSISTENCY =
+      "the read consistency: linearizable (default), lease or eventual; any node serves eventual"
+          + " reads locally, even without a primary";
+  static final String CONCERN =
+      "the write concern: majority, all, local or a number of members; append :applied to also wait"
+          + " until those members have applied the write; default: the write quorum of the"
+          + " replication mode";
+
+  enum ReadConsistency {
+    LINEARIZABLE,
+    LEASE,
+    EVENTUAL
+  }
+
+  /**
+   * Validates a write concern. Null selects the default and is valid.
+   *
+   * @throws HttpException if the text is not a valid write concern
+   */
+  static void checkConcern(@Nullable String concern) {
+    if (concern != null) {
+      var _ = concern(concern);
+    }
+  }
+
+  /** Executes a write. The future fails with a RequestException if the write is rejected. */
+  CompletableFuture<WriteReply> write(
+      Operation.Builder operation, @Nullable String concern, RequestContext context) {
+    WriteRequest.Builder write =
+        WriteRequest.newBuilder().setOperation(operation).setAcceptTentative(true);
+    if (concern != null) {
+      write.setConcern(concern(concern));
+    }
+    return send(write.build(), context).thenApply(KvRequestExecutor::requireAccepted);
+  }
+
+  /**
+   * Sends the write and retries transient rejections. Fails without retrying if the node is
+   * starting or stopping.
+   */
+  private CompletableFuture<WriteReply> send(WriteRequest write, RequestContext context) {
+    return api.get()
+        .writes()
+        .writeAll(List.of(write), context, Runnable::run)
+        .getFirst()
+        .exceptionallyComposeAsync(
+            failure ->
+                shouldRetry(failure, context)
+                    ? send(write, context)
+                    : CompletableFuture.failedFuture(failure),
+            RETRIES);
+  }
+
+  private boolean shouldRetry(Throwable failure, RequestContext context) {
+    if (!(ExceptionCauses.of(failure) instanceof RequestException rejected)
+        || rejected.error().getOutcome() != Outcome.NOT_APPLIED
+        || context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
+      return false;
+    }
+    return switch (rejected.error().getCode()) {
+      case UNAVAILABLE -> true;
+      // Do not retry on a read-only replica, because it rejects every write with NOT_LEADER.
+      case NOT_LEADER -> isVoter.getAsBoolean();
+      default -> false;
+    };
+  }
+
+  private static WriteReply requireAccepted(WriteReply reply) {
+    OperationResult result = reply.getResult();
+    if (result.hasRejected()) {
+      Rejected rejected = result.getRejected();
+      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+    }
+    return reply;
+  }
+
+  CompletableFuture<ReadReply> read(
+      ReadRequest.Builder read, @Nullable ReadConsistency consistency, RequestContext context) {
+    read.getOptionsBuilder().setConsistency(consistency(consistency));
+    return api.get().reads().read(read.build(), context);
+  }
+
+  private static Consistency consistency(@Nullable ReadConsistency level) {
+    return switch (level) {
+      case LEASE -> Consistency.LEASE;
+      case EVENTUAL -> Consistency.EVENTUAL;
+      case LINEARIZABLE -> Consistency.LINEARIZABLE;
+      case null -> Consistency.LINEARIZABLE;
+    };
+  }
+
+  private static Concern concern(String text) {
+    String name = text.toLowerCase(Locale.ROOT).replaceFirst(":applied$", "");
+    Concern.Builder concern = Concern.newBuilder().setApplied(name.length() < text.length());
+    if (name.matches("[1-9][0-9]?")) {
+      return concern.setKind(Concern.Kind.MEMBERS).setMembers(Integer.parseInt(name)).build();
+    }
+    return concern
+        .setKind(
+            switch (name) {
+              case "default" -> Concern.Kind.DEFAULT;
+              case "majority" -> Concern.Kind.MAJORITY;
+              case "all" -> Concern.Kind.ALL;
+              case "local", "primary" -> Concern.Kind.LOCAL;
+              default ->
+                  throw HttpException.invalid(
+                      "\"concern\" must be default, majority, all, local or a number of members,"
+                          + " optionally followed by :applied; found "
+                          + text);
+            })
+        .build();
+  }
+}

@@ -1,0 +1,43 @@
+package io.quorate.server.transport.peer;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.quorate.proto.v1.Error;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import java.io.IOException;
+
+/**
+ * Converts the failures of snapshot transfer RPCs to and from gRPC statuses. A RequestException is
+ * sent unchanged in the gRPC trailers. The receiver treats any other failure as a broken
+ * connection.
+ */
+final class SnapshotRpcErrorCodec {
+  private SnapshotRpcErrorCodec() {}
+
+  static StatusException toWire(Exception e) {
+    if (e instanceof RequestException rejection) {
+      Metadata trailers = new Metadata();
+      trailers.put(GrpcErrorMapper.TRAILER, rejection.error());
+      return Status.FAILED_PRECONDITION
+          .withDescription(rejection.getMessage())
+          .asException(trailers);
+    }
+    return Status.INTERNAL.withDescription(e.toString()).withCause(e).asException();
+  }
+
+  /**
+   * Converts a failed gRPC call to an IOException for the caller to throw.
+   *
+   * @throws RequestException if the remote node rejected the call with a structured error
+   */
+  static IOException fromWire(StatusException e) {
+    Metadata trailers = e.getTrailers();
+    Error rejection = trailers == null ? null : trailers.get(GrpcErrorMapper.TRAILER);
+    if (rejection != null) {
+      throw new RequestException(rejection);
+    }
+    return new IOException(e.getMessage(), e);
+  }
+}

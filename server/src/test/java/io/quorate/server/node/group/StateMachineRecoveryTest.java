@@ -1,0 +1,92 @@
+package io.quorate.server.node.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ratis.log.VoteRestriction;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.datadir.GroupDirectory;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the recovery of a log that has no segments, which runs before the node responds to
+ * promotion requests.
+ */
+class StateMachineRecoveryTest {
+  @TempDir private Path root;
+  private DataDirectory directory;
+  private GroupSpec group;
+  private GroupDirectory files;
+
+  @BeforeEach
+  void joinGroup() {
+    directory = DataDirectory.open(root.resolve("data"), "c", "n1");
+    var self = new PeerAddress(directory.nodeId(), "n1", "n1:1", "n1:2", "n1:3");
+    group = GroupSpec.bootstrap(UUID.randomUUID().toString(), List.of(self));
+    directory.enter(group);
+    files = directory.groupDirectory(group.groupId());
+  }
+
+  @AfterEach
+  void close() {
+    directory.close();
+  }
+
+  @Test
+  void aLostLogSetsTheVoteFloorBeforeTheGroupOpens() throws IOException {
+    applyUpTo(5);
+
+    StateMachineRecovery.recoverLog(directory, group);
+
+    assertEquals(Optional.of(new TermIndex(3, VoteRestriction.UNKNOWN_INDEX)), floor());
+  }
+
+  @Test
+  void anInstalledCheckpointNeedsNoLog() throws IOException {
+    applyUpTo(5);
+    files.markInstalled(5);
+
+    StateMachineRecovery.recoverLog(directory, group);
+
+    assertEquals(Optional.empty(), floor());
+  }
+
+  @Test
+  void aNewNodeCanStillBecomeAWitness() throws IOException {
+    StateMachineRecovery.recoverLog(directory, group);
+
+    assertEquals(Optional.empty(), floor());
+    assertTrue(files.isWitness(true));
+  }
+
+  private void applyUpTo(long index) throws IOException {
+    Files.writeString(files.log().resolve("raft-meta"), "term=3\nvotedFor=\n");
+    try (Engine state = Engine.open(files.state(), StoreOptions.SMALL)) {
+      for (long i = 1; i <= index; i++) {
+        state.apply(3, i, new Entry(i, i, List.of(ProposedCommand.of(new Command.Noop()))));
+      }
+      state.flush();
+    }
+  }
+
+  private Optional<TermIndex> floor() throws IOException {
+    return VoteRestriction.read(files.log()).map(VoteRestriction::position);
+  }
+}
