@@ -10,7 +10,8 @@ import java.util.OptionalLong;
  * @param node the name of the node that served the read
  * @param role the node's role: {@code "leader"}, {@code "follower"}, {@code "candidate"} or {@code
  *     "learner"}
- * @param epoch the node's epoch, which increases with each promotion or restore
+ * @param epoch the node's epoch, which increases with each promotion, replication mode change,
+ *     recovery or restore
  * @param term the node's Raft term
  * @param appliedIndex the applied index of the state that was read
  * @param readIndex the log index that the node had to apply before serving the read; empty if the

@@ -52,8 +52,8 @@ public interface SearchIndex {
   @Nullable TextSnapshot textIndex(long collection, long changes);
 
   /**
-   * Returns an empty full-text index, as a fallback for a collection whose index is not built yet.
-   * A search then builds a temporary in-memory index of all documents.
+   * Returns an empty full-text index, as a fallback for a collection whose index is missing or too
+   * far behind. A search then builds a temporary in-memory index of all documents.
    */
   TextSnapshot emptyTextIndex();
 
@@ -65,8 +65,8 @@ public interface SearchIndex {
   /** A point-in-time snapshot of an index. Not thread-safe. */
   interface IndexSnapshot extends AutoCloseable {
     /**
-     * Returns the document updates that have been applied to the database but are not yet in this
-     * index snapshot, oldest first.
+     * Returns the document updates that are known to be missing from this index snapshot, oldest
+     * first. The database may have applied further updates.
      */
     List<DocumentUpdate> pendingUpdates();
 

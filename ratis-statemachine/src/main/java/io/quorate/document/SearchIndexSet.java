@@ -23,8 +23,8 @@ public interface SearchIndexSet {
       String collection, long number);
 
   /**
-   * Returns an empty full-text index, as a fallback for a collection whose index is not built yet.
-   * A search then builds a temporary in-memory index of all documents.
+   * Returns an empty full-text index, as a fallback for a collection whose index is missing or too
+   * far behind. A search then builds a temporary in-memory index of all documents.
    */
   SearchIndex.TextSnapshot emptyTextIndex();
 }

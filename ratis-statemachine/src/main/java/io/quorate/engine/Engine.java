@@ -85,7 +85,7 @@ public final class Engine implements AutoCloseable {
   private volatile StateSummary head;
 
   @GuardedBy("commitLock")
-  private StateSummary stored; // the last summary written to disk
+  private StateSummary stored; // the last summary passed to the store
 
   @GuardedBy("commitLock")
   private long writtenBytes; // bytes written since the engine was opened

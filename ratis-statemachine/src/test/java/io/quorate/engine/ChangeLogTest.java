@@ -146,8 +146,8 @@ class ChangeLogTest extends EngineFixture {
   }
 
   /**
-   * Applies the commands in one log entry of an older version that has no work limit, so that none
-   * of the commands is postponed.
+   * Applies the commands as a single log entry. The entry uses a format from before the work budget
+   * existed, so no command is deferred.
    */
   private void applyWithoutWorkBudget(List<ProposedCommand> commands) {
     var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);

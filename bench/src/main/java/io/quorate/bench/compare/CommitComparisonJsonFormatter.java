@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.CaseMeasurement;
-import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.CaseMeasurement;
+import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.json.Json;
 import java.util.List;
 import java.util.Locale;

@@ -1,9 +1,9 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.CaseMeasurement;
-import io.quorate.bench.turns.MedianAndRange;
-import io.quorate.bench.turns.RoundStatisticsFormatter;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.CaseMeasurement;
+import io.quorate.bench.measurement.MedianAndRange;
+import io.quorate.bench.measurement.RoundStatisticsFormatter;
 import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.function.ToDoubleFunction;

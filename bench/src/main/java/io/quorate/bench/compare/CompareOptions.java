@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.AlternatingBenchmarkRunner;
-import io.quorate.bench.turns.BenchArguments;
-import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.BenchmarkCase;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -2,12 +2,12 @@ package io.quorate.bench.compare;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.LoadDriver;
-import io.quorate.bench.turns.ProgressLog;
-import io.quorate.bench.turns.QuorateClients;
-import io.quorate.bench.turns.StandardLoad;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.LoadDriver;
+import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.bench.measurement.QuorateClients;
+import io.quorate.bench.measurement.StandardLoad;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.ObjectInputStream;

@@ -1,9 +1,9 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.AlternatingBenchmarkRunner;
-import io.quorate.bench.turns.CaseMeasurement;
-import io.quorate.bench.turns.MachineInfo;
-import io.quorate.bench.turns.ProgressLog;
+import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.CaseMeasurement;
+import io.quorate.bench.measurement.MachineInfo;
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.json.Json;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkedStore;
-import io.quorate.bench.turns.LoadDriver;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkedStore;
+import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.json.Json;

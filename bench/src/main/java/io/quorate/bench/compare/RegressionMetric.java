@@ -1,7 +1,7 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.MedianAndRange;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.MedianAndRange;
 import java.util.List;
 
 /** A metric that is checked for regressions. */

@@ -1,6 +1,6 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.measurement.CaseMeasurement;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -17,7 +17,7 @@ final class EncodedLogEntrySupplier {
 
   /**
    * The size in bytes of an encoded request sequence number, including its protobuf tag. {@link
-   * SequenceGenerator} produces only numbers of this size.
+   * SessionSequenceGenerator} produces only numbers of this size.
    */
   private static final int NUMBER_BYTES = 6;
 
@@ -45,7 +45,7 @@ final class EncodedLogEntrySupplier {
   }
 
   private final List<Template> templates = new ArrayList<>();
-  private final SequenceGenerator sequences = new SequenceGenerator();
+  private final SessionSequenceGenerator sequences = new SessionSequenceGenerator();
   private int nextTemplate;
 
   /** Encodes entries of {@code count} puts each, about 100,000 puts in total. */
@@ -68,7 +68,7 @@ final class EncodedLogEntrySupplier {
   }
 
   private static int[] offsets(byte[] entry, int count) {
-    var written = new SequenceGenerator();
+    var written = new SessionSequenceGenerator();
     var first = written.begin(count);
     var offsets = new int[count];
     var pattern = new byte[2 * NUMBER_BYTES];

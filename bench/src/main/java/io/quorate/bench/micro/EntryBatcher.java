@@ -15,7 +15,7 @@ final class EntryBatcher {
   static final long TIME_MS = 1_800_000_000_000L;
 
   private final long sessionId;
-  private final SequenceGenerator sequences = new SequenceGenerator();
+  private final SessionSequenceGenerator sequences = new SessionSequenceGenerator();
 
   EntryBatcher(long sessionId) {
     this.sessionId = sessionId;

@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
+import io.quorate.bench.measurement.MachineInfo;
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
-import io.quorate.bench.turns.MachineInfo;
-import io.quorate.bench.turns.ProgressLog;
 import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.store.DurableFiles;

@@ -1,10 +1,10 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkedStore;
-import io.quorate.bench.turns.ClientPool;
-import io.quorate.bench.turns.LoadDriver;
-import io.quorate.bench.turns.StandardLoad;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkedStore;
+import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.LoadDriver;
+import io.quorate.bench.measurement.StandardLoad;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.util.Optional;

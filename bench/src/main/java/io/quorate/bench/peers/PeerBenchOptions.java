@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.AlternatingBenchmarkRunner;
-import io.quorate.bench.turns.BenchArguments;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.JitCompilers;
+import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.JitCompilers;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
 import java.util.List;

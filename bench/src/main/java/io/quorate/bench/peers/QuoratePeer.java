@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.ClientPool;
-import io.quorate.bench.turns.JitCompilers;
-import io.quorate.bench.turns.QuorateClients;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.JitCompilers;
+import io.quorate.bench.measurement.QuorateClients;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.server.config.ReplicationMode;

@@ -1,10 +1,10 @@
 package io.quorate.bench.peers;
 
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.MedianAndRange;
 import io.quorate.json.Json;
 
 /**

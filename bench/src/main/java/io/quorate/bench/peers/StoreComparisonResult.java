@@ -1,7 +1,7 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkRoundResult;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
 import io.quorate.server.config.ReplicationMode;
 import java.util.List;
 

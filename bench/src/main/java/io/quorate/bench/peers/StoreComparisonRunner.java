@@ -1,12 +1,12 @@
 package io.quorate.bench.peers;
 
+import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkedStore;
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
-import io.quorate.bench.turns.AlternatingBenchmarkRunner;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkedStore;
-import io.quorate.bench.turns.ProgressLog;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;

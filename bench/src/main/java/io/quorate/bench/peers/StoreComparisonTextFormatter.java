@@ -4,13 +4,13 @@ import static java.util.stream.Collectors.flatMapping;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.MedianAndRange;
+import io.quorate.bench.measurement.RoundStatisticsFormatter;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.MedianAndRange;
-import io.quorate.bench.turns.RoundStatisticsFormatter;
 import io.quorate.harness.text.Table;
 import java.util.List;
 import java.util.StringJoiner;

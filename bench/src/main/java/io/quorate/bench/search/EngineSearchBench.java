@@ -1,7 +1,7 @@
 package io.quorate.bench.search;
 
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.micro.ServerDefaults;
-import io.quorate.bench.turns.ProgressLog;
 import io.quorate.chaos.Await;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;

@@ -1,6 +1,6 @@
 package io.quorate.bench.search;
 
-import io.quorate.bench.turns.JitCompilers;
+import io.quorate.bench.measurement.JitCompilers;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;

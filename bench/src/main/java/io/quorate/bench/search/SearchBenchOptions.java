@@ -1,6 +1,6 @@
 package io.quorate.bench.search;
 
-import io.quorate.bench.turns.BenchArguments;
+import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.command.Limits;
 import java.nio.file.Path;
 import java.time.Duration;

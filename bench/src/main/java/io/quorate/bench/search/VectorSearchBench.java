@@ -1,8 +1,8 @@
 package io.quorate.bench.search;
 
-import io.quorate.bench.turns.BenchArguments;
-import io.quorate.bench.turns.MachineInfo;
-import io.quorate.bench.turns.ProgressLog;
+import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.MachineInfo;
+import io.quorate.bench.measurement.ProgressLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

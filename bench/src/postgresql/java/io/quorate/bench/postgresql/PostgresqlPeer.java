@@ -1,10 +1,10 @@
 package io.quorate.bench.postgresql;
 
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.ClientPool;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
 import io.quorate.bench.peers.ServerProcesses;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.ClientPool;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.CaseMeasurement;
 import io.quorate.json.Json;
 import java.util.List;
 import java.util.Map;

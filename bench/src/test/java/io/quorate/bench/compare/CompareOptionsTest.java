@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.turns.AlternatingBenchmarkRunner;
-import io.quorate.bench.turns.BenchmarkCase;
+import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.BenchmarkCase;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -7,8 +7,8 @@ import io.quorate.bench.compare.RegressionVerdict.NotMeasured;
 import io.quorate.bench.compare.RegressionVerdict.Passed;
 import io.quorate.bench.compare.RegressionVerdict.Regressed;
 import io.quorate.bench.compare.RegressionVerdict.Unclear;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.CaseMeasurement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkRoundResult;
-import io.quorate.bench.turns.CaseMeasurement;
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.CaseMeasurement;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;

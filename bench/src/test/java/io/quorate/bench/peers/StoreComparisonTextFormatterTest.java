@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.BenchmarkRoundResult;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.BenchmarkRoundResult;
 import io.quorate.server.config.ReplicationMode;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,12 +1,12 @@
 package io.quorate.bench.zookeeper;
 
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.OperationType;
 import io.quorate.bench.peers.JavaLauncher;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
 import io.quorate.bench.peers.ServerProcesses;
-import io.quorate.bench.turns.BenchmarkCase;
-import io.quorate.bench.turns.ClientPool;
-import io.quorate.bench.turns.OperationType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -46,27 +46,30 @@ public enum Bug {
   KvApi inject(KvApi delegate) {
     return switch (this) {
       case READS_WITHOUT_BARRIER ->
-          new KvApi(delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::weakened));
+          new KvApi(
+              delegate.writes(), new ReadBugInjector(delegate.reads(), ReadBugInjector::weakened));
       case SLEEPING_LEASE -> new KvApi(delegate.writes(), new SleepingLease(delegate.reads()));
       case EARLY_ACKNOWLEDGEMENT ->
           new KvApi(new EarlyAcknowledgement(delegate.writes()), delegate.reads());
       case FORGOTTEN_SESSIONS ->
           new KvApi(new ForgottenSessions(delegate.writes()), delegate.reads());
       case UNPINNED_PAGES ->
-          new KvApi(delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::unpinned));
+          new KvApi(
+              delegate.writes(), new ReadBugInjector(delegate.reads(), ReadBugInjector::unpinned));
       case TORN_READS -> new KvApi(delegate.writes(), new TornReads(delegate.reads()));
       case IGNORED_TOKENS ->
           new KvApi(
-              delegate.writes(), new ChangedReads(delegate.reads(), ChangedReads::withoutToken));
+              delegate.writes(),
+              new ReadBugInjector(delegate.reads(), ReadBugInjector::withoutToken));
       case CLAIMED_FRESHNESS ->
           new KvApi(delegate.writes(), new ClaimedFreshness(delegate.reads()));
       case DROPPED_COMPARES ->
           new KvApi(
-              new ChangedWrites(delegate.writes(), ChangedWrites::withoutCompares),
+              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutCompares),
               delegate.reads());
       case DROPPED_PRECONDITIONS ->
           new KvApi(
-              new ChangedWrites(delegate.writes(), ChangedWrites::withoutPrecondition),
+              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutPrecondition),
               delegate.reads());
       case FAILED_START -> throw new IllegalStateException("planted");
     };
@@ -78,7 +81,7 @@ public enum Bug {
     public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
       return request.getOptions().getConsistency() == Consistency.BOUNDED
           ? delegate
-              .read(ChangedReads.weakened(request), context)
+              .read(ReadBugInjector.weakened(request), context)
               .thenApply(ClaimedFreshness::fresh)
           : delegate.read(request, context);
     }

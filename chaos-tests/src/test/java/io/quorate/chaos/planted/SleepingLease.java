@@ -45,7 +45,7 @@ final class SleepingLease implements ReadApi {
       if (left <= RENEW_AT_TICKS_LEFT) {
         var _ = renew(request, context);
       }
-      return delegate.read(ChangedReads.weakened(request), context);
+      return delegate.read(ReadBugInjector.weakened(request), context);
     }
     return linearizable ? renew(request, context) : delegate.read(request, context);
   }

@@ -29,7 +29,7 @@ final class KvDeleteRangeCommand extends ClientCommand {
       index = "1",
       arity = "0..1",
       paramLabel = "END",
-      description = "The first key to keep.")
+      description = "The end of the range (exclusive).")
   private @Nullable String end;
 
   @Option(names = "--to-last", description = "Deletes through the last key. Use instead of END.")

@@ -91,9 +91,10 @@ public final class DocumentJson {
   }
 
   /**
-   * Stores a JSON decimal number in a protobuf value, and rejects numbers that would lose precision
-   * as a double. A number with more than 17 significant digits is accepted only if its digits match
-   * the exact value of a double.
+   * Stores a JSON decimal number in a protobuf value, as a double, or as a 64-bit integer if it is
+   * a whole number that a double cannot represent. Any other number with up to 17 significant
+   * digits is rounded to the nearest double. A longer one is accepted only if its digits match the
+   * exact value of a double.
    */
   private static void setDecimal(Value.Builder value, BigDecimal decimal) {
     double nearest = decimal.doubleValue();

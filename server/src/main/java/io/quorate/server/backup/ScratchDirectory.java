@@ -80,7 +80,8 @@ final class ScratchDirectory implements Closeable {
   private static void deleteIfAbandoned(Path root) {
     try (FileChannel lock = FileChannel.open(root.resolve(LOCK), StandardOpenOption.WRITE)) {
       if (lock.tryLock() != null) {
-        DurableFiles.deleteTree(root.resolve("files")); // delete the lock file last
+        // Delete the contents first, so that the lock file protects them until they are gone.
+        DurableFiles.deleteTree(root.resolve("files"));
         DurableFiles.deleteTree(root);
       }
     } catch (IOException e) {

@@ -18,7 +18,7 @@ import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
@@ -47,7 +47,7 @@ final class NodeAdmin {
   private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
 
   final RollbackStore rollbacks;
-  final ReplicationConfigurator configurator;
+  final ReplicationSettingsStore configurator;
   final LeadershipHooks hooks;
 
   private final NodeProfile profile;
@@ -67,7 +67,7 @@ final class NodeAdmin {
     this.directory = directory;
     this.serving = serving;
     this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
-    this.configurator = new ReplicationConfigurator(config, serving::role);
+    this.configurator = new ReplicationSettingsStore(config, serving::role);
     this.resync = resources.add(new ResyncTask(serving::member, directory, config));
     this.hooks =
         resources.add(

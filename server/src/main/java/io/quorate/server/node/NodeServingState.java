@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether this node is starting, serving a group, halted or stopping, and derives its status
- * and health from that. It is available before the group is open. Thread-safe.
+ * and health from that. This object exists before the node has started its Raft group. Thread-safe.
  */
 final class NodeServingState implements NodeHealth {
   /** Completes with the description of the error that halted this node. */

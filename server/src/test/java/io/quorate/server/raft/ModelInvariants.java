@@ -127,8 +127,9 @@ final class ModelInvariants {
   }
 
   /**
-   * Checks a promotion's estimate of how many acknowledged entries it loses. Tries every past high
-   * watermark, because any of them may be the latest one known to the participating members.
+   * Checks that the loss that a promotion plan reports equals the real number of lost acknowledged
+   * entries, or is a lower bound if the plan calls it inexact. The check is repeated for every past
+   * high watermark, because the members that take part in the promotion may know only an old one.
    */
   void checkLoss(ModelState state, ModelLog best, long sealed) {
     for (int a = 0; a < state.epochs.length; a++) {
@@ -138,7 +139,8 @@ final class ModelInvariants {
         ModelLog fork = best.commonPrefix(highWatermark);
         boolean conflict = highWatermark.epochStartsAfter(fork) && best.epochStartsAfter(fork);
         if (conflict || best.isForcedAfter(fork)) {
-          continue; // already reported to the operator
+          // The operator already knows of diverged histories and of earlier forced promotions.
+          continue;
         }
         int lost = highWatermark.length - fork.length;
         QuorumCalculator.Loss loss = decisions.loss(best, sealed, highWatermark.position);

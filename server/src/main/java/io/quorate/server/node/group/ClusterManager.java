@@ -17,7 +17,7 @@ import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.LeadershipLossReporter;
 import io.quorate.server.cluster.election.LocalElectionObservations;
-import io.quorate.server.cluster.election.PeerLeaderFailureReportCollector;
+import io.quorate.server.cluster.election.RemoteFailureReportCollector;
 import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.membership.MemberRegistrar;
@@ -86,8 +86,8 @@ final class ClusterManager implements AutoCloseable {
                     new PauseMonitor(core.config.raft().electionTimeoutMin().dividedBy(2))),
                 stalls),
             core.config.raft().electionTimeoutMax().multipliedBy(2));
-    PeerLeaderFailureReportCollector failureReports =
-        new PeerLeaderFailureReportCollector(
+    RemoteFailureReportCollector failureReports =
+        new RemoteFailureReportCollector(
             replicator,
             core.failover,
             core.peerConnections,
@@ -162,7 +162,7 @@ final class ClusterManager implements AutoCloseable {
         CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
   }
 
-  private void registerPeerHandlers(PeerLeaderFailureReportCollector failureReports) {
+  private void registerPeerHandlers(RemoteFailureReportCollector failureReports) {
     core.dispatcher.onRequest(
         KindCase.STATUS_REQUEST,
         (_, _) ->

@@ -244,7 +244,7 @@ final class GroupCoreComponents {
   }
 
   /**
-   * Runs a task periodically on the node's shared timer thread until the Raft group is closed. The
+   * Runs a task periodically on this Raft group's timer thread until the Raft group is closed. The
    * task must not block.
    */
   void onTick(PeriodicTask.Task task) {

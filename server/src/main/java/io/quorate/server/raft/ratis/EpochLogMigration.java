@@ -28,8 +28,9 @@ public final class EpochLogMigration {
   private EpochLogMigration() {}
 
   /**
-   * Rewrites Ratis' two metadata files for a promotion. The new primary becomes the only voter, and
-   * the stored term is raised above all terms that earlier primaries used. The log must be closed.
+   * Rewrites Ratis' two metadata files for a promotion. The voters become those of the new epoch
+   * (only the new primary, unless the members elect their leader), and the stored term is raised
+   * above all terms that earlier primaries used. The log must be closed.
    *
    * @param logDirectory the log directory; its entries are not modified
    * @param end the last position of the log or of the state machine

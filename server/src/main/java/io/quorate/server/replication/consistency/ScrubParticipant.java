@@ -246,7 +246,7 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
   private <T> T withEngine(Function<Engine, T> query) {
     return state
         .query(query)
-        .orElseThrow(() -> RequestException.unavailable("the node's state is not open"));
+        .orElseThrow(() -> RequestException.unavailable("the node's state store is not open"));
   }
 
   private CompareReply.Builder release(Release end) {

@@ -42,7 +42,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private volatile long requestedAt;
   private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
-  private TermIndex reported = TermIndex.NONE; // mutable state is accessed only by the timer thread
+  private TermIndex reported = TermIndex.NONE; // non-volatile state: timer thread only
   private long reportedAt;
   private int ticks;
 

@@ -45,7 +45,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Broadcast lastBroadcast;
   private Set<String> notServingReads =
-      Set.of(); // mutable state is accessed only by the timer thread
+      Set.of(); // this field and ticks are accessed only by the timer thread
   private int ticks;
 
   /**

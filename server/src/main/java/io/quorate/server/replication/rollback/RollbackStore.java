@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the writes that a forced promotion or a restore discarded on this node, so that an
- * operator can inspect and replay them (design record 042). Each rollback is a set of files named
- * after the epoch. The file that describes the rollback is written last. Thread-safe.
+ * Stores the writes that a promotion or a restore discarded on this node, so that an operator can
+ * inspect and replay them (design record 042). Each rollback is a set of files named after the
+ * epoch. The file that describes the rollback is written last. Thread-safe.
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);

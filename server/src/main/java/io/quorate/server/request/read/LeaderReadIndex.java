@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * leader acknowledged the write, it is at or below the recorded commit index. If an earlier leader
  * did, it precedes the first entry of term t, which this leader applies before it serves reads.
  *
- * In primary-replica mode there is no election. Before a new primary is promoted, enough members
+ * A primary without automatic failover is replaced by a promotion, not by an election. Before a new primary is promoted, enough members
  * must promise to follow it and stop responding to the old primary. The primary therefore needs
  * confirmations from so many members that the remaining ones are too few to promote a new primary
  * (see Quorums).
@@ -85,8 +85,9 @@ public final class LeaderReadIndex implements AutoCloseable {
 
   /**
    * Returns a read index for a lease read. While this node holds the leader lease, the result is
-   * its commit index, and no other node is contacted. Otherwise this node first confirms its
-   * leadership with a quorum.
+   * its commit index, or the index of the last put acknowledged before its commit if that is
+   * higher, and no other node is contacted. Otherwise this node first confirms its leadership with
+   * a quorum.
    */
   CompletableFuture<ConfirmedReadIndex> leased() {
     renewal.markUsed();

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the {@code old-ID/} directories, where a node's data is moved when the node gets a new ID
- * after losing its Raft log. The newest directory is kept for inspection, and the others are
- * deleted to save disk space.
+ * after losing its Raft log. Data found on a node that has never joined a cluster is moved there
+ * too. The newest directory is kept for inspection, and the others are deleted to save disk space.
  */
 final class FormerIdentityArchive {
   private static final Logger LOG = LoggerFactory.getLogger(FormerIdentityArchive.class);

@@ -347,8 +347,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       refresh(position.at(view, lastReadChange)); // picks up completed merges
     }
     progress = estimateProgress();
-    // Search for unreachable vectors and do similar optional work only after Lucene has finished
-    // merging, because a merge discards the work done on its segments.
+    // Spend very little time on optional work, such as the search for unreachable vectors, until
+    // the index is quiet and Lucene has finished merging. A merge discards the work done on its
+    // segments.
     boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
     isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
     IndexSnapshot<C> last = currentSnapshot;

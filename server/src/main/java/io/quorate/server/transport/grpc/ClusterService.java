@@ -30,7 +30,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -58,7 +58,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * @param resyncs the handler for requests to resynchronize this node's data; may block briefly
    */
   public record NodeHandlers(
-      Function<String, ReplicationConfigurator.Reply> configurator,
+      Function<String, ReplicationSettingsStore.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions,
       Function<RollbackRequest, RollbackReply> rollbacks,
       Function<ResyncRequest, ResyncReply> resyncs) {}

@@ -6,7 +6,7 @@ import io.quorate.proto.v1.ReplicationSettings;
 
 /**
  * Converts the replication settings of a gRPC request to the JSON that {@code
- * ReplicationConfigurator} expects.
+ * ReplicationSettingsStore} expects.
  */
 final class ReplicationSettingsMapper {
   private ReplicationSettingsMapper() {}

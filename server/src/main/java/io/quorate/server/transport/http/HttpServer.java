@@ -7,7 +7,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class HttpServer implements AutoCloseable {
       NodeHealth health,
       Supplier<String> metrics,
       Supplier<NodeStatus> status,
-      Function<String, ReplicationConfigurator.Reply> configurator,
+      Function<String, ReplicationSettingsStore.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions) {
     this.config = config;
     this.group = new KvAndClusterApiHolder(unavailableReason);

@@ -11,7 +11,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.status.ReplicaState;
 import java.util.List;
 import java.util.Objects;
@@ -32,7 +32,7 @@ final class ReplicationRoutes {
   private final HttpConfig config;
   private final Supplier<ClusterApi> cluster;
   private final Supplier<NodeStatus> self;
-  private final Function<String, ReplicationConfigurator.Reply> configurator;
+  private final Function<String, ReplicationSettingsStore.Reply> configurator;
   private final Function<PromotionRequest, PromotionReply> promotions;
 
   /**
@@ -47,7 +47,7 @@ final class ReplicationRoutes {
       HttpConfig config,
       Supplier<ClusterApi> cluster,
       Supplier<NodeStatus> self,
-      Function<String, ReplicationConfigurator.Reply> configurator,
+      Function<String, ReplicationSettingsStore.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions) {
     this.config = config;
     this.cluster = cluster;
@@ -122,7 +122,7 @@ final class ReplicationRoutes {
 
   /**
    * The body of /replication/configure. The field names must match those that {@code
-   * ReplicationConfigurator} expects.
+   * ReplicationSettingsStore} expects.
    */
   record Configure(
       @JsonPropertyDescription("the role of this node: master or replica") String role,
@@ -187,7 +187,7 @@ final class ReplicationRoutes {
             "/replication/configure",
             "saves replication settings, which take effect at the next start",
             Configure.class,
-            ReplicationConfigurator.Reply.class,
+            ReplicationSettingsStore.Reply.class,
             this::configure),
         new Route<>(
             "POST",
@@ -264,7 +264,7 @@ final class ReplicationRoutes {
                     reply.getMessage()));
   }
 
-  private CompletableFuture<ReplicationConfigurator.Reply> configure(
+  private CompletableFuture<ReplicationSettingsStore.Reply> configure(
       Configure fields, RequestContext context) {
     try {
       return CompletableFuture.completedFuture(configurator.apply(Json.toText(fields)));

@@ -41,7 +41,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.ColdReads;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +72,7 @@ class GrpcServerTest {
     return new ClusterService(
         FakeCluster::new,
         new ClusterService.NodeHandlers(
-            json -> new ReplicationConfigurator.Reply(true, "", json),
+            json -> new ReplicationSettingsStore.Reply(true, "", json),
             request -> PromotionReply.getDefaultInstance(),
             request -> RollbackReply.getDefaultInstance(),
             request -> ResyncReply.getDefaultInstance()),

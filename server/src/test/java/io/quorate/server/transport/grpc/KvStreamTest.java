@@ -263,7 +263,8 @@ class KvStreamTest {
     TestGrpcServer.Client client = server.stream();
     client.send(LongStream.range(0, 200).mapToObj(TestGrpcServer::read).toList());
     await().until(() -> server.reads.served.get() == 200);
-    server.reads.gate.complete(null); // 200 MB of replies that the client is not reading
+    // Let the reads complete. This produces 200 MB of replies that the client does not read.
+    server.reads.gate.complete(null);
     client.receiveAll();
     List<Reply> replies = client.awaitReplies(200);
     List<Reply> rejected = replies.stream().filter(Reply::hasError).toList();

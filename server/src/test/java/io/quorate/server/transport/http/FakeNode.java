@@ -5,7 +5,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.ReplicationConfigurator;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -69,11 +69,11 @@ final class FakeNode implements NodeHealth {
    * Simulates the handler of /replication/configure. It accepts only the role "master", and echoes
    * the request's JSON.
    */
-  static ReplicationConfigurator.Reply configure(String json) {
+  static ReplicationSettingsStore.Reply configure(String json) {
     if (!json.contains("\"role\":\"master\"")) {
       throw new ConfigException(List.of("role: this node stays a master"));
     }
-    return new ReplicationConfigurator.Reply(true, "Master", json);
+    return new ReplicationSettingsStore.Reply(true, "Master", json);
   }
 
   @Override

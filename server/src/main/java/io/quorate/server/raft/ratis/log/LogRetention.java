@@ -30,8 +30,9 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
   }
 
   /**
-   * Creates a policy from the configured limits. A node reads its entire log at startup, so entries
-   * that no member needs are limited to 32 MiB or two segments, whichever is larger.
+   * Creates a policy from the configured limits. The configured limits apply to entries that a
+   * lagging member still needs. Entries that no member needs are limited to 32 MiB or two segments,
+   * whichever is larger, because a node reads its entire log at startup.
    */
   public static LogRetention of(long keepBytes, Duration keepTime, long segmentBytes) {
     return new LogRetention(

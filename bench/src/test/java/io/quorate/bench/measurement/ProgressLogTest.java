@@ -1,4 +1,4 @@
-package io.quorate.bench.turns;
+package io.quorate.bench.measurement;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;

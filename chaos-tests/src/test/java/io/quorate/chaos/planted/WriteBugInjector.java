@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 /**
  * Injects a bug by modifying each write operation before passing it to the server's real write API.
  */
-record ChangedWrites(WriteApi delegate, UnaryOperator<Operation> change) implements WriteApi {
+record WriteBugInjector(WriteApi delegate, UnaryOperator<Operation> change) implements WriteApi {
   static Operation withoutCompares(Operation operation) {
     var unconditional = operation.getTransaction().toBuilder().clearCompares();
     return operation.hasTransaction()

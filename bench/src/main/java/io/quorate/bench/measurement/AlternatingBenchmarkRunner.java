@@ -1,4 +1,4 @@
-package io.quorate.bench.turns;
+package io.quorate.bench.measurement;
 
 import io.quorate.harness.load.OperationKind;
 import java.io.IOException;

@@ -8,24 +8,25 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** The registry and implementation of all steps that the simulated operator can take. */
-final class OperatorSteps {
-  private static final List<OperatorStep> ALL =
+final class AdministratorActions {
+  private static final List<AdministratorAction> ALL =
       List.of(
-          new OperatorStep("wipe-and-bootstrap", OperatorSteps::wipeAndBootstrap),
-          new OperatorStep(
+          new AdministratorAction("wipe-and-bootstrap", AdministratorActions::wipeAndBootstrap),
+          new AdministratorAction(
               "foreign-directory", (installation, _) -> foreignDirectory(installation)),
-          new OperatorStep("swapped-directories", OperatorSteps::swappedDirectories),
-          new OperatorStep("another-address", OperatorSteps::anotherAddress),
-          new OperatorStep("all-addresses", OperatorSteps::allAddresses),
-          new OperatorStep("two-clusters-in-one-list", OperatorSteps::twoClustersInOneList),
-          new OperatorStep("same-name-twice", OperatorSteps::sameNameTwice),
-          new OperatorStep("no-members", OperatorSteps::noMembers),
-          new OperatorStep("wrong-settings", OperatorSteps::wrongSettings),
-          new OperatorStep("newcomer-misled", OperatorSteps::misconfiguredNewNode),
-          new OperatorStep("empty-arguments", OperatorSteps::emptyArguments),
-          new OperatorStep("mistyped-host", (installation, _) -> mistypedHost(installation)),
-          new OperatorStep("empty-disk", OperatorSteps::emptyDisk),
-          new OperatorStep("kill-all", OperatorSteps::killAll));
+          new AdministratorAction("swapped-directories", AdministratorActions::swappedDirectories),
+          new AdministratorAction("another-address", AdministratorActions::anotherAddress),
+          new AdministratorAction("all-addresses", AdministratorActions::allAddresses),
+          new AdministratorAction(
+              "two-clusters-in-one-list", AdministratorActions::twoClustersInOneList),
+          new AdministratorAction("same-name-twice", AdministratorActions::sameNameTwice),
+          new AdministratorAction("no-members", AdministratorActions::noMembers),
+          new AdministratorAction("wrong-settings", AdministratorActions::wrongSettings),
+          new AdministratorAction("newcomer-misled", AdministratorActions::misconfiguredNewNode),
+          new AdministratorAction("empty-arguments", AdministratorActions::emptyArguments),
+          new AdministratorAction("mistyped-host", (installation, _) -> mistypedHost(installation)),
+          new AdministratorAction("empty-disk", AdministratorActions::emptyDisk),
+          new AdministratorAction("kill-all", AdministratorActions::killAll));
 
   private static final List<String> INVALID_SETTINGS =
       List.of(
@@ -39,13 +40,13 @@ final class OperatorSteps {
           "node.data_dir=",
           "listen.base_port=0");
 
-  private OperatorSteps() {}
+  private AdministratorActions() {}
 
-  static List<OperatorStep> all() {
+  static List<AdministratorAction> all() {
     return ALL;
   }
 
-  static OperatorStep named(String name) {
+  static AdministratorAction named(String name) {
     return ALL.stream()
         .filter(step -> step.name().equals(name))
         .findFirst()

@@ -5,7 +5,7 @@ package io.quorate.bench.micro;
  * flight. Each request also tells the server which responses the client has received. The requests
  * in entry N therefore confirm the responses up to entry N - 2.
  */
-final class SequenceGenerator {
+final class SessionSequenceGenerator {
   /**
    * The first sequence number. Every number from this value up to 2^35 is encoded as a five-byte
    * varint, so the size of an entry never changes.

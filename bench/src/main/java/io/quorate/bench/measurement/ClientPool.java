@@ -1,4 +1,4 @@
-package io.quorate.bench.turns;
+package io.quorate.bench.measurement;
 
 import io.quorate.harness.load.LoadTarget;
 import java.util.List;

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * Saved settings take precedence over the configuration file, but not over environment variables or
  * flags. Thread-safe.
  */
-public final class ReplicationConfigurator {
+public final class ReplicationSettingsStore {
   private static final SettingSource SOURCE = new SettingSource("POST /replication/configure");
   private static final Set<String> STRING_FIELDS = Set.of("role", "bind_address", "master_address");
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -37,7 +37,7 @@ public final class ReplicationConfigurator {
    * @param currentRole the supplier of the node's actual role, which is empty if the node has not
    *     joined a cluster
    */
-  public ReplicationConfigurator(
+  public ReplicationSettingsStore(
       NodeConfig config, Supplier<Optional<ReplicationRole>> currentRole) {
     this.config = config;
     this.currentRole = currentRole;

@@ -22,7 +22,7 @@ import java.util.concurrent.Executor;
  * Collects what this node and the other voters observe of a former leader's process, by querying
  * the voters over the peer connections.
  */
-public record PeerLeaderFailureReportCollector(
+public record RemoteFailureReportCollector(
     RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
     implements LeaderFailureReportCollector {
   private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);

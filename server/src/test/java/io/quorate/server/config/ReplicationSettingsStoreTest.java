@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ReplicationConfiguratorTest {
+class ReplicationSettingsStoreTest {
   private static final Map<String, String> EMPTY = Map.of();
 
   @TempDir Path directory;
@@ -30,8 +30,8 @@ class ReplicationConfiguratorTest {
     return NodeConfig.load(null, Map.of("QUORATE_INSECURE", "true"), flags);
   }
 
-  private ReplicationConfigurator.Reply configure(String json) {
-    return new ReplicationConfigurator(start(), () -> currentRole).configure(json);
+  private ReplicationSettingsStore.Reply configure(String json) {
+    return new ReplicationSettingsStore(start(), () -> currentRole).configure(json);
   }
 
   private List<String> assertRejected(String json) {
@@ -42,7 +42,7 @@ class ReplicationConfiguratorTest {
 
   @Test
   void appliesSavedSettingsAtTheNextStart() {
-    ReplicationConfigurator.Reply reply =
+    ReplicationSettingsStore.Reply reply =
         configure(
             """
             {
@@ -53,7 +53,7 @@ class ReplicationConfiguratorTest {
             }
             """);
     assertEquals(
-        new ReplicationConfigurator.Reply(
+        new ReplicationSettingsStore.Reply(
             true, "Master", "Replication configured successfully. Server restart required."),
         reply);
     NodeConfig next = start();

@@ -3,7 +3,7 @@ package io.quorate.chaos.operator;
 import java.util.SplittableRandom;
 
 /** One action of the simulated operator, usually a mistake followed by its correction. */
-record OperatorStep(String name, Action action) {
+record AdministratorAction(String name, Action action) {
   /**
    * The code that performs one action of the simulated operator. Before returning, the code must
    * correctly start every node that should be running.

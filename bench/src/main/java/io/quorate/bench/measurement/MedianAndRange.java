@@ -1,4 +1,4 @@
-package io.quorate.bench.turns;
+package io.quorate.bench.measurement;
 
 import java.util.List;
 import java.util.function.ToDoubleFunction;

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /** Injects a bug by modifying each read request before passing it to the server's real read API. */
-record ChangedReads(ReadApi delegate, UnaryOperator<ReadRequest> change) implements ReadApi {
+record ReadBugInjector(ReadApi delegate, UnaryOperator<ReadRequest> change) implements ReadApi {
   static ReadRequest weakened(ReadRequest request) {
     var options = request.getOptions().toBuilder().setConsistency(Consistency.EVENTUAL);
     return request.toBuilder().setOptions(options).build();
