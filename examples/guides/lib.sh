@@ -12,6 +12,7 @@ finish() {
   exit "$status"
 }
 trap finish EXIT
+trap 'echo "$0: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 cd "$directory"
 ln -s "$root/quorate" "$root/quorate-server" .
 

@@ -20,6 +20,8 @@ replication:
   reconnect_interval_secs: 5
 YAML
 QUORATE_LISTEN_BASE_PORT=15610 ./quorate-server --config replica.yaml >replica.log &
+# The primary lists a replica as soon as it is a member, which is before the replica serves reads.
+eventually 'curl -sf http://localhost:15612/readyz'
 
 # Get Replication Status
 eventually 'curl -sf http://localhost:15602/replication/status | grep "\"connected_replicas\":1"'
@@ -47,7 +49,7 @@ for field in id host port status lag_ms last_heartbeat operations_synced address
 # From the platform guide: GET /admin/replication/status
 admin=$(curl -sf http://localhost:15602/admin/replication/status)
 for field in primary replicas host lag_bytes lag_seconds status; do grep -q "\"$field\":" <<<"$admin"; done
-grep streaming <<<"$admin"
+eventually 'curl -sf http://localhost:15602/admin/replication/status | grep streaming'
 
 # Master handles writes, replicas handle reads
 post() { curl -sf -X POST -H "Content-Type: application/json" "$@"; }
