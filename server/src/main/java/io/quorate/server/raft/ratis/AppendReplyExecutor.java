@@ -32,7 +32,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 final class AppendReplyExecutor implements ClientInterceptor {
   private static final Executor POOL = AppendRequestExecutor.newPool("quorate-acknowledgement-");
 
-  @GuardedBy("AcknowledgementThreads.class")
+  @GuardedBy("AppendReplyExecutor.class")
   private static boolean installed;
 
   private AppendReplyExecutor() {}
