@@ -334,14 +334,14 @@ class LargestRequestsIT {
                       IntStream.range(0, 100)
                           .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
           var frame = ClientFrame.newBuilder();
-          IntStream.range(0, 64)
+          IntStream.range(0, 512)
               .forEach(
                   i ->
                       frame.addRequests(
-                          read(read -> read.getGetBuilder().setKey(longKey(i))).toBuilder()
+                          read(read -> read.getGetBuilder().setKey(longKey(i % 64))).toBuilder()
                               .setId(i)));
           run(
-              "frame of 64 gets",
+              "frame of 512 gets",
               Set.of(OK, "OVERLOADED"),
               client -> stream(client, frame.build()));
           for (String start : List.of("k", "s")) {

@@ -23,7 +23,16 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
    * The number of keys to read from storage at once. The number is small because each value can be
    * up to 1 MiB, and values count toward the memory limit only after they have been read.
    */
-  private static final int LOOKUP_BATCH_SIZE = 16;
+  private static final int LOOKUP_BATCH_SIZE = 8;
+
+  /**
+   * The size of values after which a batch stops reading. The remaining gets fail with {@code
+   * OVERLOADED}, and clients retry them. The memory limit alone is not enough, because it always
+   * admits the only large request on a node, and a batch can contain thousands of gets.
+   */
+  private static final int MAX_BATCH_BYTES = 8 << 20;
+
+  private static final int RETRY_AFTER_MS = 10;
 
   private final RequestMemoryLimiter.Reservation memory;
   private final List<Bytes> keys = new ArrayList<>();
@@ -68,11 +77,13 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
     if (keys.size() == 1) {
       replies.add(reply(handle.view().get(keys.getFirst())));
     } else {
-      for (int from = 0; from < keys.size(); from += LOOKUP_BATCH_SIZE) {
-        handle
-            .view()
-            .getAll(keys.subList(from, Math.min(keys.size(), from + LOOKUP_BATCH_SIZE)))
-            .forEach(found -> replies.add(reply(found)));
+      long bytes = 0;
+      for (int from = 0; from < keys.size() && bytes < MAX_BATCH_BYTES; from += LOOKUP_BATCH_SIZE) {
+        int to = Math.min(keys.size(), from + LOOKUP_BATCH_SIZE);
+        for (Optional<KeyValue> found : handle.view().getAll(keys.subList(from, to))) {
+          replies.add(reply(found));
+          bytes += found.isPresent() ? found.get().value().size() : 0;
+        }
       }
     }
     return replies;
@@ -102,6 +113,12 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
                     ? new IllegalStateException(
                         "the batch of reads completed without replies or an exception")
                     : failure);
+      } else if (i >= replies.size()) {
+        validFutures
+            .get(i)
+            .completeExceptionally(
+                RequestException.overloaded(
+                    RETRY_AFTER_MS, "too many large values were requested at once; retry"));
       } else {
         validFutures.get(i).complete(replies.get(i));
       }
