@@ -26,10 +26,7 @@ public final class FileCorruption {
       for (var offset = FLIP_INTERVAL_BYTES / 2L;
           offset < access.length() / 2;
           offset += FLIP_INTERVAL_BYTES) {
-        access.seek(offset);
-        var old = access.read();
-        access.seek(offset);
-        access.write(old ^ 0x10);
+        flipBit(access, offset);
       }
     }
     return file;
@@ -44,10 +41,7 @@ public final class FileCorruption {
     var file = newest(directory, name);
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
       var offset = writtenLength(access) / 3;
-      access.seek(offset);
-      var old = access.read();
-      access.seek(offset);
-      access.write(old ^ 0x10);
+      flipBit(access, offset);
     }
     return file;
   }
@@ -111,5 +105,12 @@ public final class FileCorruption {
           .orElseThrow(
               () -> new AssertionError("no file matching " + name + " under " + directory));
     }
+  }
+
+  private static void flipBit(RandomAccessFile file, long offset) throws IOException {
+    file.seek(offset);
+    var old = file.read();
+    file.seek(offset);
+    file.write(old ^ 0x10);
   }
 }
