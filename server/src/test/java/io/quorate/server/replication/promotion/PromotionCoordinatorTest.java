@@ -313,14 +313,15 @@ class PromotionCoordinatorTest {
       var n2 = members.get(2);
       var wiped = members.get(3).address;
       members.get(3).up = false;
-      var replacement = new PeerAddress("anew", "anew", wiped.grpc(), wiped.raft(), wiped.http());
+      var replacement =
+          new PeerAddress("replacement", "replacement", wiped.grpc(), wiped.raft(), wiped.http());
       var others = n1.group.peers().stream().filter(peer -> !peer.id().equals(wiped.id())).toList();
       var replaced = n1.group.with(others).withLearner(replacement);
       n1.onSeal = () -> n1.group = replaced;
 
       assertEquals("n2", n1.promote("n2", false).getTo());
       assertEquals(
-          List.of("anew"),
+          List.of("replacement"),
           n2.group.peers().stream()
               .filter(peer -> peer.grpc().equals(wiped.grpc()))
               .map(GroupSpec.Member::id)
