@@ -7,6 +7,8 @@ import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -15,6 +17,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +66,7 @@ public final class QuorateRpcType implements RpcType {
       // still catching up. Mark the member as caught up again, so that membership changes do not
       // wait for it.
       tracking.endBootstrap(follower);
+      resumeAtLastEntry(division, follower);
       Appender appender =
           new Appender(
               division,
@@ -73,6 +77,22 @@ public final class QuorateRpcType implements RpcType {
               group.host()::cappedCommitIndex);
       member.setWakeCallback(appender::notifyLogAppender);
       return appender;
+    }
+
+    /**
+     * Makes replication to an existing member start near the end of the leader's log, as it does
+     * after an election. When Ratis 3.3.0 restarts a failed appender, it starts at index 0. If that
+     * entry has been purged, the member would be told to fetch a snapshot that it does not need.
+     */
+    private static void resumeAtLastEntry(RaftServer.Division division, FollowerInfo follower) {
+      RaftPeer member =
+          division
+              .getRaftConf()
+              .getPeer(follower.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
+      if (member != null && follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX) {
+        // Resend the last entry, because only a reply to entries reports the match index.
+        follower.setNextIndex(division.getRaftLog().getNextIndex() - 1);
+      }
     }
   }
 
@@ -161,6 +181,9 @@ public final class QuorateRpcType implements RpcType {
       }
       AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
       if (request != null) {
+        if (isAlreadyAcknowledged(request)) {
+          return null;
+        }
         entriesSent = request.getEntriesCount() > 0;
         commitNotifier.onAppendSent(request.getLeaderCommit(), entriesSent, System.nanoTime());
         return request;
@@ -171,6 +194,16 @@ public final class QuorateRpcType implements RpcType {
       }
       commitNotifier.onEmptyAppendSent(commit);
       return super.newAppendEntriesRequest(callId, true);
+    }
+
+    /**
+     * Returns whether the follower acknowledged entries beyond this request while the request was
+     * being read from the log. Ratis 3.3.0 advances the follower's next index without the
+     * appender's lock, and the appender would fail if it then sent the older entries.
+     */
+    private boolean isAlreadyAcknowledged(AppendEntriesRequestProto request) {
+      return request.getEntriesCount() > 0
+          && request.getEntriesList().getLast().getIndex() + 1 < getFollower().getNextIndex();
     }
 
     /**

@@ -2,6 +2,8 @@ package io.quorate.server.raft.ratis;
 
 import static io.quorate.server.raft.ratis.TestGroup.division;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
 import io.quorate.ratis.StateMachineHost;
@@ -12,20 +14,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a member that reconnects to a leader whose purged log starts immediately after the member's
- * last entry.
- */
+/** Tests when a leader with a purged log tells a member to fetch a snapshot. */
 class PurgedLogTest {
   @TempDir Path directory;
 
   private final CompletableFuture<TermIndex> requested = new CompletableFuture<>();
+  private final AtomicBoolean failAppender = new AtomicBoolean();
+  private volatile @Nullable Thread failedAppender;
   private TestGroup group;
 
   @BeforeEach
@@ -46,6 +49,11 @@ class PurgedLogTest {
             (_, method, arguments) -> {
               if (method.getName().equals("fetchCheckpoint")) {
                 requested.complete((TermIndex) arguments[1]);
+              }
+              if (Thread.currentThread().getName().endsWith("LogAppenderDaemon")
+                  && failAppender.getAndSet(false)) {
+                failedAppender = Thread.currentThread();
+                throw new IllegalStateException("injected failure of the appender");
               }
               return method.invoke(real, arguments);
             });
@@ -83,6 +91,33 @@ class PurgedLogTest {
       // log. The member would decline an older snapshot as unnecessary, and would then never catch
       // up.
       assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS).index());
+    }
+  }
+
+  @Test
+  void restartedAppenderDoesNotRequestASnapshot() throws Exception {
+    var a = TestRatis.peer("a", TestRatis.freePort());
+    var b = TestRatis.peer("b", TestRatis.freePort());
+    var member = division(group.start(b, List.of(a), List.of(b)));
+    // Each term writes one entry to a new log segment.
+    for (int term = 1; term <= 3; term++) {
+      var server = group.start(a, List.of(a), List.of(b));
+      var leader = division(server);
+      Awaitility.await().until(() -> leader.getInfo().isLeaderReady());
+      long last = leader.getRaftLog().getNextIndex() - 1;
+      Awaitility.await().until(() -> member.getInfo().getLastAppliedIndex() == last);
+      if (term < 3) {
+        group.stop(server);
+        continue;
+      }
+      leader.getRaftLog().purge(last - 2).get(10, TimeUnit.SECONDS);
+      assertTrue(leader.getRaftLog().getStartIndex() > 0);
+
+      failAppender.set(true);
+      Awaitility.await().until(() -> failedAppender != null && !failedAppender.isAlive());
+      Awaitility.await()
+          .until(() -> requested.isDone() || leader.getInfo().getFollowerMatchIndices()[0] == last);
+      assertFalse(requested.isDone(), "the member was told to fetch a snapshot");
     }
   }
 }
