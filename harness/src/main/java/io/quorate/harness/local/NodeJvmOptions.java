@@ -61,7 +61,6 @@ public final class NodeJvmOptions {
           "-XX:SurvivorRatio=2",
           "-XX:TargetSurvivorRatio=90",
           "-XX:TieredStopAtLevel=1",
-          "-XX:MaxDirectMemorySize=168m",
           "-XX:ReservedCodeCacheSize=64m",
           "-XX:SweeperThreshold=100",
           "-Xss512k",

@@ -28,7 +28,7 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   /**
    * The size of values after which a batch stops reading. The remaining gets fail with {@code
    * OVERLOADED}, and clients retry them. The memory limit alone is not enough, because it always
-   * admits the only large request on a node, and a batch can contain thousands of gets.
+   * admits the only large request on a node, and the gets of one batch can return 64 MiB.
    */
   private static final int MAX_BATCH_BYTES = 8 << 20;
 
@@ -104,24 +104,19 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   }
 
   void complete(@Nullable List<ReadReply> replies, @Nullable Throwable failure) {
-    for (int i = 0; i < validFutures.size(); i++) {
-      if (replies == null) {
-        validFutures
-            .get(i)
-            .completeExceptionally(
-                failure == null
-                    ? new IllegalStateException(
-                        "the batch of reads completed without replies or an exception")
-                    : failure);
-      } else if (i >= replies.size()) {
-        validFutures
-            .get(i)
-            .completeExceptionally(
-                RequestException.overloaded(
-                    RETRY_AFTER_MS, "too many large values were requested at once; retry"));
-      } else {
-        validFutures.get(i).complete(replies.get(i));
-      }
+    List<ReadReply> served = replies == null ? List.of() : replies;
+    for (int i = 0; i < served.size(); i++) {
+      validFutures.get(i).complete(served.get(i));
+    }
+    if (served.size() < validFutures.size()) {
+      Throwable reason =
+          failure != null
+              ? failure
+              : RequestException.overloaded(
+                  RETRY_AFTER_MS, "too many large values were requested at once; retry");
+      validFutures
+          .subList(served.size(), validFutures.size())
+          .forEach(future -> future.completeExceptionally(reason));
     }
   }
 }

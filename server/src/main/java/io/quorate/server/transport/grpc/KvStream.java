@@ -238,7 +238,9 @@ final class KvStream implements StreamObserver<ByteString> {
         if (!closed) {
           accountForBuffers();
         }
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | OutOfMemoryError e) {
+        // Netty would only log a lack of direct memory, and the stream would hang. The error mapper
+        // treats it as fatal, like a lack of heap.
         close();
         frames.onError(errors.toStatus(e));
       }
