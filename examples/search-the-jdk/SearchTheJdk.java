@@ -41,7 +41,8 @@ class SearchTheJdk {
     try (var sources = new ZipFile(System.getProperty("java.home") + "/lib/src.zip");
         var lines = Files.newBufferedWriter(output)) {
       for (ZipEntry entry : Collections.list(sources.entries())) {
-        String[] path = entry.getName().split("/", 2); // module/package/Type.java
+        // Entry names have the form module/package/Type.java, so split off the module name.
+        String[] path = entry.getName().split("/", 2);
         if (path.length < 2 || !path[1].endsWith(".java") || path[1].endsWith("-info.java")) {
           continue;
         }

@@ -15,7 +15,10 @@ public final class OperatorSessionRunner {
 
   private OperatorSessionRunner() {}
 
-  /** Exits with status 1 if a session failed, or 2 if the arguments are invalid. */
+  /**
+   * Runs the simulated operator sessions. Exits with status 1 if a session failed, or 2 if the
+   * arguments are invalid.
+   */
   public static void main(String[] arguments) {
     var options = ScriptOptionParser.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(TestSeed.value())));

@@ -63,7 +63,9 @@ public final class SoakRunner {
     this.options = options;
   }
 
-  /** Exits with status 1 if a round failed, or 2 if the arguments are invalid. */
+  /**
+   * Runs the soak test. Exits with status 1 if a round failed, or 2 if the arguments are invalid.
+   */
   public static void main(String[] arguments) throws Exception {
     if (List.of(arguments).equals(List.of("--help"))) {
       System.out.println("Options, each of which requires a value: " + String.join(", ", OPTIONS));

@@ -241,7 +241,10 @@ public final class VisibleWriteLossCheck {
     }
   }
 
-  /** Exits with status 1 if an observed write was lost, or 2 if the arguments are invalid. */
+  /**
+   * Runs the test rounds. Exits with status 1 if a write that a client observed was lost, or 2 if
+   * the arguments are invalid.
+   */
   public static void main(String[] arguments) throws Exception {
     var options = ScriptOptionParser.parse(arguments, OPTIONS);
     var seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(TestSeed.value())));

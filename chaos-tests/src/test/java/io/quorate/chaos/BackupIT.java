@@ -35,7 +35,9 @@ class BackupIT {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   @Test
-  @Timeout(value = 60, unit = TimeUnit.MINUTES) // 100 backups on a busy machine
+  // The timeout is long because the full-scale run creates 100 backups, possibly on a busy
+  // machine.
+  @Timeout(value = 60, unit = TimeUnit.MINUTES)
   void restoresAllDataAfterLosingEveryNode() throws Exception {
     Cluster.named("backup")
         // Throttle the copy, so that the test can kill the source node in the middle of a backup.

@@ -119,7 +119,8 @@ class ConsistencyCheckIT {
     awaitHalted(cluster, victim, "since log index");
     victim.terminate();
     victim.start();
-    repair(cluster, victim, "since log index"); // the halt survives a restart
+    // The node must still be halted after the restart, so it needs an explicit repair.
+    repair(cluster, victim, "since log index");
   }
 
   private static void stopAfterPersistingKey(Cluster cluster, ClusterNode node) {

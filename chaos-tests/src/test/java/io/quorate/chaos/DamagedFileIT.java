@@ -103,7 +103,8 @@ class DamagedFileIT {
           try {
             scan(node);
           } catch (StatusRuntimeException e) {
-            // The node is still starting or has already detected the corruption.
+            // A failed scan is expected while the node is starting or after it has detected the
+            // corruption.
           }
           return cluster.status(node).state() == NodeStatus.State.HALTED;
         },

@@ -74,7 +74,9 @@ class DivergedHistoryIT {
     cluster.node(2).pause();
     cluster.node(3).start();
     promote(cluster.node(3), true);
-    former.start(); // n1 can rejoin, because its extra write is from an older epoch
+    // n1 can rejoin as a replica of n3, because the write that only n1 has is from an older
+    // epoch (an earlier primary's tenure).
+    former.start();
     Await.until(
         "n1 follows n3",
         Cluster.TIMEOUT,
@@ -130,7 +132,8 @@ class DivergedHistoryIT {
     discarded.forEach(ClusterNode::kill);
     discarded.forEach(ClusterNode::wipe);
     kept.start();
-    promote(kept, true); // forced, because all its replicas were wiped
+    // The promotion must be forced, because all replicas of this node have been wiped.
+    promote(kept, true);
     cluster.recreateClient().awaitWritable(Cluster.TIMEOUT);
     discarded.forEach(node -> node.start("membership.allow_bootstrap=false"));
     cluster.awaitAllServing();

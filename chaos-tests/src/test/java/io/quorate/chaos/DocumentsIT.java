@@ -85,7 +85,7 @@ class DocumentsIT {
   private volatile boolean stopped;
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.HOURS) // the full-scale run is slow
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
   void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
     Cluster.named("documents")
         .run(
@@ -99,7 +99,9 @@ class DocumentsIT {
               var writers = new Writer[THREADS];
               try (var kills =
                   RecurringFault.start(cluster, Duration.ofSeconds(1), killsAndFullSyncs())) {
-                while (kills.injections() == 0) { // keep importing until a leader is killed
+                // Keep importing documents until a leader has been killed, so that the import
+                // overlaps with a failover.
+                while (kills.injections() == 0) {
                   upsertFiller(documents.withTimeout(Cluster.TIMEOUT), random);
                 }
                 fill(documents.withTimeout(Cluster.TIMEOUT), random);
@@ -222,7 +224,8 @@ class DocumentsIT {
   private static boolean hasCommit(Path indexes) throws IOException {
     try (var files = Files.walk(indexes)) {
       return files.anyMatch(each -> each.getFileName().toString().startsWith("segments_"));
-    } catch (NoSuchFileException e) { // the index is missing or being replaced
+    } catch (NoSuchFileException e) {
+      // The index directory does not exist yet or is being replaced, so it has no Lucene commit.
       return false;
     }
   }
@@ -295,7 +298,8 @@ class DocumentsIT {
     }
 
     private void step(String id, int step) {
-      // This vector is unique across all writers and steps.
+      // Derive the vector from the writer's number and the step, so that no two writes use the
+      // same vector.
       var vector = new float[DIMENSION];
       vector[0] = number;
       vector[1] = step;
@@ -402,7 +406,9 @@ class DocumentsIT {
         rejections.forEach(
             each ->
                 assertTrue(
-                    each instanceof IllegalArgumentException // client-side validation
+                    // The client library throws IllegalArgumentException for input that it
+                    // rejects without asking a server.
+                    each instanceof IllegalArgumentException
                         || each instanceof InvalidArgumentException
                         || each instanceof TooLargeException
                         || each instanceof NotFoundException,

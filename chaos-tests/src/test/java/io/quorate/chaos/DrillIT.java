@@ -47,7 +47,7 @@ class DrillIT {
    */
   private static final String GENEROUS_MAX_GAP = "20s";
 
-  /** The minimum election timeout of the {@code ci} preset. */
+  /** The minimum election timeout of nodes that use the {@code ci} configuration preset. */
   private static final int CI_TIMEOUT_MS = 1000;
 
   private static final int LAN_TIMEOUT_MS = 150;
@@ -82,7 +82,9 @@ class DrillIT {
         QuorateClient.builder()
             .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
             .build();
-    up("ci"); // long timeouts avoid spurious elections on a busy machine
+    // Use the `ci` configuration preset, whose long timeouts avoid spurious elections on a busy
+    // machine.
+    up("ci");
   }
 
   private static void up(String preset, String... settings) {
@@ -299,7 +301,8 @@ class DrillIT {
             var node = admin.localStatus("127.0.0.1:" + port).name();
             responses.add(new StatusResponse(node, requestedAt, System.nanoTime()));
           } catch (QuorateException e) {
-            // The node is unreachable; try again in the next round.
+            // The node is unreachable, which is expected during a fault. It is polled again in the
+            // next round.
           }
         }
       }

@@ -60,7 +60,7 @@ class ExactSearchIT {
   private static final Comparator<Hit> ORDER =
       Comparator.comparingDouble(Hit::distance).thenComparing(Hit::id);
 
-  /** One node's response to a query. Only a hash of the hits is kept. */
+  /** One node's response to a search query. Only a hash of the search results is kept. */
   private record Response(String node, long index, long querySeed, int hits) {}
 
   /** The acknowledged writes by log index. A document without a vector represents a delete. */
@@ -69,7 +69,7 @@ class ExactSearchIT {
   private final AtomicInteger changes = new AtomicInteger();
 
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS) // the full-scale run is slow
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void exactSearchMatchesTheLogAtTheAppliedIndex() throws Exception {
     Cluster.named("exact-search")
         .jvm(List.of("-XX:TieredStopAtLevel=" + TestScale.of(1, 4)))
@@ -100,7 +100,9 @@ class ExactSearchIT {
                     LockSupport.parkNanos(BETWEEN_WRITES.toNanos());
                   }
                 } finally {
-                  changes.set(CHANGES); // lets query threads exit if a write failed
+                  // Mark all writes as done, so that the query threads exit even if a write has
+                  // failed.
+                  changes.set(CHANGES);
                 }
                 for (var searcher : searchers) {
                   responses.addAll(searcher.get());

@@ -68,7 +68,8 @@ class FullDiskIT {
   private static void fillAndDelete(Cluster cluster) {
     var kv = cluster.client().kv();
     var value = new byte[1 << 19];
-    var random = new Random(7); // incompressible values
+    // Use random values, so that compression cannot reduce the disk space that they take.
+    var random = new Random(7);
     var puts = new ArrayList<CompletableFuture<?>>();
     for (var i = 0; i < CONCURRENT_PUTS; i++) {
       random.nextBytes(value);

@@ -23,7 +23,9 @@ class HttpExamplesIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("typed-http")
-              .set("raft.election_timeout_min", "3s") // no election during a curl call
+              // Use a long election timeout, so that no spurious election makes a curl command
+              // fail.
+              .set("raft.election_timeout_min", "3s")
               .set("raft.election_timeout_max", "4s"));
 
   private final Cluster cluster = SHARED.get();

@@ -71,11 +71,13 @@ class IdleConnectionsIT {
       sockets.add(socket);
       socket.setSoTimeout(Math.toIntExact(ACCEPT_TIMEOUT.toMillis()));
       try {
-        var _ = socket.getInputStream().read(); // waits for the HTTP/2 SETTINGS frame
+        // Wait for the server's HTTP/2 SETTINGS frame, which shows that it has accepted the
+        // connection.
+        var _ = socket.getInputStream().read();
       } catch (SocketTimeoutException full) {
         return;
       } catch (SocketException closed) {
-        // The server closed this idle connection.
+        // The server may close an idle connection, so continue with the next one.
       }
     }
   }

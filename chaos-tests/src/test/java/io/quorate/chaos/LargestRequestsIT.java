@@ -77,7 +77,7 @@ class LargestRequestsIT {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final List<ManagedChannel> channels = new ArrayList<>();
 
-  @SuppressWarnings("NullAway.Init") // set by onOneNode
+  @SuppressWarnings("NullAway.Init") // The method onOneNode sets this field.
   private Cluster cluster;
 
   @SuppressWarnings("NullAway.Init")

@@ -68,7 +68,9 @@ class LockHandoverIT {
     try (var holder = clientPinnedTo(holderNode)) {
       var notifiedAt = hold(holder, locks);
       replaceLeader(cluster, leader);
-      holderNode.pause(); // this node may now be the leader
+      // Pause the only node that the lock holder is connected to. That node may have just become
+      // the leader.
+      holderNode.pause();
       try {
         var pausedAt = System.nanoTime();
         acquireWhenFree(cluster.client().kv(), locks)
@@ -156,7 +158,9 @@ class LockHandoverIT {
                       .put(lock, NEXT, PutOptions.defaults().ifAbsent())
                       .thenAccept(put -> acquiredAt.put(lock, System.nanoTime())));
             } else if (found.get(i).get().value().equals(NEXT)) {
-              acquiredAt.put(lock, System.nanoTime()); // our put succeeded; its response was lost
+              // The key has this client's value, so an earlier put acquired the lock although
+              // its response was lost.
+              acquiredAt.put(lock, System.nanoTime());
             }
           }
           CompletableFuture.allOf(puts.toArray(CompletableFuture[]::new)).join();
@@ -168,7 +172,9 @@ class LockHandoverIT {
 
   private void checkOrder(Bytes lock, long pausedAt, @Nullable Long notifiedAt, long acquiredAt) {
     if (notifiedAt != null && notifiedAt < pausedAt) {
-      return; // inconclusive: the lease expired before the node was paused
+      // Skip this lock. Its lease expired before the node was paused, so the result proves
+      // nothing.
+      return;
     }
     checked++;
     if (notifiedAt == null) {

@@ -190,7 +190,8 @@ class LogRecoveryIT {
               write(cluster, "all");
               var node = cluster.followers().getFirst();
               node.kill();
-              Files.delete(firstSegment(node)); // simulates a log purge
+              // Delete the oldest log segment to simulate a purge of the Raft log.
+              Files.delete(firstSegment(node));
               node.wipeState();
               write(cluster, "majority");
 

@@ -39,7 +39,9 @@ class LostMajorityIT {
   @Test
   void lastVoterRecoversAndRejoiningNodesReportTheirRolledBackWrites() throws Exception {
     Cluster.named("lost-majority")
-        .set("raft.election_timeout_min", "3s") // delays the leader's step-down
+        // Use a long election timeout, so that the leader does not step down immediately after
+        // it loses its followers.
+        .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {

@@ -34,7 +34,9 @@ class MovedNodesIT {
         returned.start();
         awaitWriteAcknowledgedByAll(before, "one node has moved");
         before.leader().kill();
-        before.awaitWritable(TIMEOUT); // the election needs the moved node's vote
+        // Electing a new leader requires the moved node's vote, so this proves that the node is
+        // reachable at its new address.
+        before.awaitWritable(TIMEOUT);
       }
     } catch (Exception | Error e) {
       ClusterBuilder.fail(before, e);

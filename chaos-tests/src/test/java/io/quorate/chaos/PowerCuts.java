@@ -110,7 +110,9 @@ final class PowerCuts {
     var other = cluster.followers().getFirst().name();
     switch (event) {
       case ELECTION ->
-          Await.until( // retry, because a transfer to a slow node is rejected
+          // Retry the leadership transfer, because it is rejected while the target node is too
+          // slow.
+          Await.until(
               other + " is the leader",
               Cluster.TIMEOUT,
               () ->

@@ -35,7 +35,9 @@ class RequestMetricsIT {
   @Test
   void countsEachRequestOnceAcrossAllNodes() throws Exception {
     Cluster.named("request-metrics")
-        .set("raft.election_timeout_min", "3s") // an election would fail a request
+        // Use a long election timeout, because a spurious election would fail a request and
+        // change the counts.
+        .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {

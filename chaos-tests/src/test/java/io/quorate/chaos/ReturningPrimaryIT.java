@@ -89,7 +89,8 @@ class ReturningPrimaryIT {
 
   private static void writeBeyondLogRetention(Cluster cluster) {
     var value = new byte[1 << 20];
-    var random = new Random(5); // incompressible values
+    // Use random values, so that compression cannot reduce their size.
+    var random = new Random(5);
     for (var i = 0; i < MEGABYTES; i++) {
       random.nextBytes(value);
       cluster.client().kv().put(Bytes.utf8("much/" + i % 4), Bytes.of(value));
@@ -134,7 +135,9 @@ class ReturningPrimaryIT {
       clients.forEach(client -> client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new"));
       others.forEach(ClusterNode::pause);
       former.resume();
-      if (async) { // an async primary accepts writes until it learns of the promotion
+      if (async) {
+        // In async mode, the former primary accepts writes until it learns that a replica has been
+        // promoted.
         Await.until(
             "the former primary acknowledges a write",
             Cluster.TIMEOUT,
@@ -199,13 +202,17 @@ class ReturningPrimaryIT {
                   var load = BackgroundWriters.start(client, 4)) {
                 Await.until(
                     "the replicas have persisted the write quorum",
-                    Duration.ofSeconds(10), // shorter than the periodic flush interval
+                    // This timeout is shorter than the interval of a node's periodic flush to
+                    // disk, so that flush cannot satisfy the condition.
+                    Duration.ofSeconds(10),
                     () ->
                         replicas.stream()
                             .allMatch(node -> cluster.status(node).storage().durableIndex() > 0),
                     cluster::describe);
                 load.awaitAcknowledged(300);
-                disks.reversed().forEach(LoopDisk::cutPower); // cuts the replicas' power first
+                // Iterate in reverse order, so that the replicas lose power before the primary
+                // does.
+                disks.reversed().forEach(LoopDisk::cutPower);
                 cluster.nodes().forEach(ClusterNode::kill);
                 load.stop();
                 disks.forEach(LoopDisk::restorePower);
@@ -364,7 +371,9 @@ class ReturningPrimaryIT {
                 client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
-                former.start("membership.allow_bootstrap=false"); // as in docs/guides/runbooks.md
+                // Disable bootstrapping, as docs/guides/runbooks.md recommends, so that the
+                // wiped node cannot create a second cluster.
+                former.start("membership.allow_bootstrap=false");
                 Await.until(
                     "the former primary logs that it is waiting to join",
                     Cluster.TIMEOUT,

@@ -94,7 +94,9 @@ class StalledDiskIT {
         TestLog.line("%s: %s", stalled, cluster.status(stalled).reason().orElse(""));
         load.awaitAcknowledged(100);
       } finally {
-        heal.accept(disk(stalled)); // a process on a stalled disk cannot be killed
+        // Heal the disk even if the test fails, because a process that is blocked on a stalled
+        // disk cannot be killed.
+        heal.accept(disk(stalled));
       }
 
       cluster.awaitAllServing();

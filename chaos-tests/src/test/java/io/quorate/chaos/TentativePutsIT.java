@@ -40,7 +40,9 @@ class TentativePutsIT {
     Cluster.named("tentative-puts")
         .set("replication.mode", "async")
         .set("replication.auto_failover", "true")
-        .set("raft.election_timeout_min", "3s") // delays the leader's step-down
+        // Use a long election timeout, so that the leader does not step down immediately after
+        // it loses its followers.
+        .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {

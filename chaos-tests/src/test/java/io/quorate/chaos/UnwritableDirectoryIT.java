@@ -30,7 +30,7 @@ class UnwritableDirectoryIT {
    */
   private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(TestScale.of(40, 10));
 
-  @SuppressWarnings("ImmutableEnumChecker") // method references without state
+  @SuppressWarnings("ImmutableEnumChecker") // The enum's method references are stateless.
   private enum Part {
     /**
      * The node cannot replace {@code raft-meta}, the file that stores its term and vote, but can
@@ -122,7 +122,8 @@ class UnwritableDirectoryIT {
         directories.add(makeUnwritable(testCase.part(), node));
       }
       if (testCase.election()) {
-        leader.pause(); // forces the other nodes to hold an election
+        // Pause the leader to force the other nodes to hold an election.
+        leader.pause();
       }
       Thread.sleep(FAULT_DURATION);
       directories.forEach(UnwritableDirectory::close);

@@ -49,7 +49,8 @@ class WitnessIT {
               writeBeyondLogRetention(cluster);
               var witness = cluster.node(3);
               witness.start("node.role=witness");
-              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2)); // first startup is slower
+              // Allow extra time, because the witness is starting for the first time.
+              cluster.awaitAllServing(Cluster.TIMEOUT.multipliedBy(2));
               Await.until(
                   "the witness becomes a voter",
                   Cluster.TIMEOUT,
@@ -63,7 +64,9 @@ class WitnessIT {
 
               try (var load = BackgroundWriters.start(cluster.client(), 2)) {
                 load.awaitAcknowledged(50);
-                for (var i = 0; i < 2; i++) { // fail over and fail back
+                // Kill the leader twice, so that leadership moves to the other data node and
+                // back.
+                for (var i = 0; i < 2; i++) {
                   var killed = killLeader(cluster);
                   load.awaitAcknowledged(50);
                   killed.start();
@@ -134,7 +137,8 @@ class WitnessIT {
 
   private static void writeBeyondLogRetention(Cluster cluster) {
     var value = new byte[1 << 20];
-    var random = new Random(5); // incompressible values
+    // Use random values, so that compression cannot reduce their size.
+    var random = new Random(5);
     for (var i = 0; i < MEGABYTES; i++) {
       random.nextBytes(value);
       cluster.client().kv().put(Bytes.utf8("much/" + i % 4), Bytes.of(value));

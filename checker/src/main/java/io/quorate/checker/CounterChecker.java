@@ -91,7 +91,7 @@ public final class CounterChecker implements Checker {
     }
   }
 
-  /** Prefix sums of either the positive or the negative adds, ordered by time. */
+  /** The running totals of either a counter's increments or its decrements, ordered by time. */
   private static final class PrefixSums {
     private final long[] times;
     private final long[] sums;

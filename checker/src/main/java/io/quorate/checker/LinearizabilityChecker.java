@@ -181,7 +181,8 @@ public final class LinearizabilityChecker implements Checker {
         states.add(register.observes[i]);
       }
     }
-    states.add(register.states); // a state that is never observed
+    // Add one unused state code, which stands for an initial value that no operation observed.
+    states.add(register.states);
     return states;
   }
 

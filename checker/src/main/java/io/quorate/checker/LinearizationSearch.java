@@ -221,7 +221,7 @@ final class LinearizationSearch {
     }
   }
 
-  /** Returns the mutations that can be linearized next, most promising first. */
+  /** Returns the writes that can be linearized next, with the most promising one first. */
   private int[] candidates() {
     fillWindow();
     var found = new Choices();
@@ -242,7 +242,10 @@ final class LinearizationSearch {
     return found.sorted();
   }
 
-  /** Returns whether an acknowledged mutation can be linearized in the current state. */
+  /**
+   * Returns whether an acknowledged write can be linearized next, given the register's current
+   * value.
+   */
   private boolean fits(int observes, int produces, int rank) {
     if (produces == RegisterHistory.NONE
         || (observes != RegisterHistory.NONE && observes != state)

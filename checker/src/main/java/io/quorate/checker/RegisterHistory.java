@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * check more lenient, and the state that such a write would observe is often unknown as well.
  */
 final class RegisterHistory {
-  /** The state of an absent key. */
+  /** The integer code of the register state in which the key does not exist. */
   static final int ABSENT = 0;
 
   /**
@@ -255,7 +255,7 @@ final class RegisterHistory {
             return ABSENT;
           }
 
-          // A version without a known writer may have been created by an indeterminate write.
+          // If a version has no known writer, a write with an unknown outcome may have created it.
           @Override
           int replaced(Version version) {
             var known =

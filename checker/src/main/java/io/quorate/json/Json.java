@@ -64,7 +64,8 @@ public final class Json {
     try (var generator = FACTORY.createGenerator(text)) {
       write(generator, value);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // unreachable with a StringWriter
+      // This cannot happen, because a StringWriter never throws an IOException.
+      throw new UncheckedIOException(e);
     }
     return text.toString();
   }
@@ -86,7 +87,8 @@ public final class Json {
     } catch (JsonProcessingException e) {
       throw e;
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // unreachable when parsing a String
+      // This cannot happen, because parsing a String performs no I/O.
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -86,7 +86,7 @@ final class HistoryBuilder {
     return this;
   }
 
-  /** Replaces the details of the last operation. */
+  /** Replaces the optional fields, such as the version, of the most recently added operation. */
   private HistoryBuilder with(OperationDetails details) {
     var last = operations.remove(operations.size() - 1);
     operations.add(

@@ -151,7 +151,10 @@ class RegisterPropertyTest {
     }
   }
 
-  /** Creates details with the given versions, where 0 means no version. */
+  /**
+   * Creates an operation's optional fields from its returned and expected versions, where 0 means
+   * no version.
+   */
   private static OperationDetails details(long version, long expected) {
     return new OperationDetails(
         version(version), version(expected), null, null, null, null, null, null, null, null, null);

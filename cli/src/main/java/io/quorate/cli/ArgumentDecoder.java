@@ -22,11 +22,13 @@ final class ArgumentDecoder {
     try {
       var line =
           new String(Files.readAllBytes(Path.of("/proc/self/cmdline")), StandardCharsets.UTF_8);
-      var all = line.split("\0", -1); // NUL-terminated, so the last element is empty
+      // Each argument ends with a NUL byte, so the last element is empty.
+      var all = line.split("\0", -1);
       var end = all.length - 1;
       return end < args.length ? args : Arrays.copyOfRange(all, end - args.length, end);
     } catch (IOException e) {
-      return args; // /proc exists only on Linux
+      // Keep the arguments as the JVM decoded them, because /proc exists only on Linux.
+      return args;
     }
   }
 }

@@ -10,7 +10,8 @@ import picocli.CommandLine.Spec;
  */
 public abstract class CommandGroup implements Runnable {
   @Spec
-  @SuppressWarnings("NullAway.Init") // injected by picocli
+  // This field needs no initializer, because picocli injects it.
+  @SuppressWarnings("NullAway.Init")
   private CommandSpec spec;
 
   @Override

@@ -30,7 +30,8 @@ final class LineEditor implements AutoCloseable {
                 (in, line, candidates) ->
                     completions(commands, line.words(), line.wordIndex())
                         .forEach(word -> candidates.add(new Candidate(word))))
-            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true) // treat ! literally
+            // Disable history expansion, so that "!" in a key or value is taken literally.
+            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
             .build();
   }
 

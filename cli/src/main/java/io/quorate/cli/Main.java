@@ -37,7 +37,8 @@ public final class Main {
   public static int run(Terminal terminal, String... args) {
     var command = FastCommandParser.parse(terminal, args);
     var code = command.isPresent() ? call(command.get(), terminal, args) : parse(terminal, args);
-    if (terminal.out().checkError() && code == ExitCode.OK) { // also flushes
+    // checkError() also flushes stdout, so it detects a failure to write buffered output.
+    if (terminal.out().checkError() && code == ExitCode.OK) {
       terminal.err().println("quorate: failed to write all output to stdout");
       return ExitCode.FAILED;
     }
@@ -68,7 +69,8 @@ public final class Main {
     SubcommandRegistry.addTo(line, args);
     return IntegerConverters.addTo(line)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExpandAtFiles(false) // @home is a value, not an argument file
+        // Treat an argument such as @home as a value, not as the name of an argument file.
+        .setExpandAtFiles(false)
         .setUsageHelpWidth(100)
         .setExecutionStrategy(new EmptyArgumentCheck())
         .setOut(new PrintWriter(terminal.out(), true, UTF_8))

@@ -19,15 +19,16 @@ final class QuietLogging {
   private QuietLogging() {}
 
   /**
-   * Disables logging and the unneeded library features. Must be called before any logger is
-   * requested.
+   * Disables logging and the Netty features that the CLI does not need. Must be called before any
+   * logger is created.
    */
   static void install() {
     GRPC.setLevel(Level.OFF);
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.setProperty(NETTY + "jfr.enabled", "false");
-    System.setProperty(NETTY + "transport.noNative", "true"); // the client uses JDK sockets
+    // Skip loading Netty's native transport, because the client uses JDK sockets.
+    System.setProperty(NETTY + "transport.noNative", "true");
     System.setProperty(NETTY + "leakDetection.level", "disabled");
   }
 }

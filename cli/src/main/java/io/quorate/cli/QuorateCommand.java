@@ -75,14 +75,16 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       usageHelp = true,
       description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // picocli handles this option itself
+  // The field is never read, because picocli handles this option itself.
+  @SuppressWarnings("UnusedVariable")
   private boolean help;
 
   @Option(
       names = {"-V", "--version"},
       versionHelp = true,
       description = "Shows the version.")
-  @SuppressWarnings("UnusedVariable") // picocli handles this option itself
+  // The field is never read, because picocli handles this option itself.
+  @SuppressWarnings("UnusedVariable")
   private boolean version;
 
   QuorateCommand(Terminal terminal) {

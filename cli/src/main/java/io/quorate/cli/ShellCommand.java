@@ -93,7 +93,8 @@ final class ShellCommand extends Subcommand {
   static List<String> words(String line) {
     var words = new ArrayList<String>();
     var word = new StringBuilder();
-    var inWord = false; // inside a word, which may be empty
+    // This flag is needed because a quoted word can be empty.
+    var inWord = false;
     var quote = '\0';
     for (var i = 0; i < line.length(); i++) {
       var c = line.charAt(i);

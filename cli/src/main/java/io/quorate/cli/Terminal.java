@@ -52,7 +52,8 @@ public record Terminal(
         Terminal::hasConsole);
   }
 
-  @SuppressWarnings("SystemConsoleNull") // System.console() can return null again since JDK 25
+  // The null check is needed because System.console() can return null in JDK 25 and later.
+  @SuppressWarnings("SystemConsoleNull")
   private static boolean hasConsole() {
     var console = System.console();
     return console != null && console.isTerminal();

@@ -65,7 +65,7 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
         .findFirst();
   }
 
-  // Scans the raw arguments, because parsing may have failed before it reached --output.
+  // Scan the raw arguments, because parsing may have failed before it reached --output.
   private static boolean requestsJson(String[] args) {
     var words = Arrays.asList(args);
     for (var name : List.of("-o", "--output")) {

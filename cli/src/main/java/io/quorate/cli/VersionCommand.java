@@ -42,7 +42,7 @@ final class VersionCommand extends Subcommand implements IVersionProvider {
         + Runtime.version().feature();
   }
 
-  // The build writes git.properties into the server jar.
+  // Read the build information from git.properties, which the build writes into the server jar.
   private static Properties build() throws IOException {
     var properties = new Properties();
     try (var file = Main.class.getResourceAsStream("/git.properties")) {

@@ -140,7 +140,8 @@ class MainTest {
     assertTrue(CliResult.of("statis").err().contains("did you mean 'status'?"));
     assertTrue(CliResult.of("put", "k", "v").err().contains("did you mean 'quorate kv put'?"));
     var far =
-        CliResult.of("kv", "put", "k", "v", "--concern", "most").err(); // must not suggest "local"
+        // "most" is not close to any write concern, so the error must not suggest "local".
+        CliResult.of("kv", "put", "k", "v", "--concern", "most").err();
     assertTrue(far.contains("unknown concern \"most\"; valid: "), far);
     assertTrue(CliResult.of("kv", "pot").err().contains("did you mean 'put'?"));
     assertTrue(

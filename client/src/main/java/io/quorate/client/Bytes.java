@@ -136,7 +136,7 @@ public final class Bytes implements Comparable<Bytes> {
         return text.toString();
       }
     } catch (CharacterCodingException e) {
-      // Not UTF-8: fall through to hexadecimal.
+      // The bytes are not valid UTF-8, so fall through and format them as hexadecimal.
     }
     return "0x" + HexFormat.of().formatHex(array);
   }

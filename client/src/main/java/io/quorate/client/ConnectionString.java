@@ -51,7 +51,7 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
     var hasPort = text.indexOf(':', Math.max(0, text.lastIndexOf(']'))) >= 0;
     var endpoint = portOptional && !hasPort ? text + ":" + DEFAULT_PORT : text;
     try {
-      // Parse the endpoint the same way as gRPC does.
+      // Parse the endpoint as a URI authority, because gRPC parses it that way.
       var uri = new URI("//" + endpoint);
       if (uri.getHost() != null
           && uri.getUserInfo() == null

@@ -84,7 +84,7 @@ final class MetadataValues {
         : scalar(field, value);
   }
 
-  /** Converts a single value or a list of single values. */
+  /** Converts a metadata value, which is a scalar or a list of scalars. */
   static @Nullable Object value(String field, @Nullable Object value) {
     return value != null && isList(value)
         ? list(value, element -> scalar(field, element))
@@ -166,7 +166,8 @@ final class MetadataValues {
     if (!Float.isFinite(number)) {
       return number;
     }
-    for (var digits = 1; ; digits++) { // Nine digits suffice for any float.
+    // The loop terminates because nine significant digits identify any float.
+    for (var digits = 1; ; digits++) {
       var decimal = round(number, digits);
       if (Float.parseFloat(decimal.toString()) == number) {
         return decimal.doubleValue();

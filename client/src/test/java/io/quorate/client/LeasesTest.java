@@ -140,6 +140,7 @@ class LeasesTest {
             request.getWrite().getOperation().hasLeaseRevoke()
                 ? Reaction.error(ErrorCode.NOT_FOUND)
                 : Reaction.SERVE);
-    keepAlive.closeAndRevoke(); // succeeds although the lease no longer exists
+    // Revoking must succeed even though the lease no longer exists.
+    keepAlive.closeAndRevoke();
   }
 }

@@ -38,7 +38,9 @@ class MetadataValuesTest {
   void floatKeepsItsDecimalValue() {
     assertStoredAs(0.1, 0.1f);
     assertStoredAs(List.of(19.99, 0.0, 3.4028235e38), new float[] {19.99f, 0, Float.MAX_VALUE});
-    assertStoredAs(1e11, 1e11f); // Float.toString gives 9.9999998E10 before JDK 19.
+    // Before JDK 19, Float.toString formats 1e11f as 9.9999998E10, which must not affect the
+    // stored value.
+    assertStoredAs(1e11, 1e11f);
   }
 
   @Test

@@ -31,7 +31,7 @@ class PutAndGetTest {
     assertEquals(1, put.version());
     var got = kv.get("a");
     assertEquals("1", got.valueString().orElseThrow());
-    // Reads go to the leader once the client has connected to it.
+    // Wait until the client has connected to the leader, after which all reads go there.
     await().until(() -> kv.get("a").header().node().equals("n1"));
     assertFalse(kv.get("b").found());
     assertEquals(2, kv.multiGet("a", "b").kvs().size());

@@ -80,7 +80,8 @@ class EmbeddedNodeTest {
   @Test
   void rejectsAnOversizedTransactionBeforeLoggingIt(@TempDir Path dataDir) {
     var half = new byte[1 << 20];
-    new Random(1).nextBytes(half); // incompressible data
+    // Use random bytes, so that compression cannot make the log entry smaller.
+    new Random(1).nextBytes(half);
     var largest =
         Transaction.when()
             .then(

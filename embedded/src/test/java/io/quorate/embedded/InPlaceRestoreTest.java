@@ -248,7 +248,8 @@ class InPlaceRestoreTest {
       assertTrue(
           client.replication().rollbacks().stream().anyMatch(lost -> lost.node().equals(name)),
           "the returning node's discarded writes should be in a rollback file");
-      others.getFirst().close(); // now the restarted node is needed for quorum
+      // Stop another node, so that the cluster has a quorum only if the restarted node takes part.
+      others.getFirst().close();
       awaitOldValue(client);
       assertEquals("2", client.kv().get("next").valueString().orElseThrow());
     }

@@ -27,7 +27,9 @@ class OperatorMessagesTest {
       var client = primary.client();
       client.kv().withWriteConcern(WriteConcern.parse("all")).put("k", "x".repeat(500_000));
       await()
-          .during(Duration.ofMillis(500)) // the primary refreshes the statistic periodically
+          // Require the condition to hold for a while, because the primary updates the count of
+          // sent bytes only periodically.
+          .during(Duration.ofMillis(500))
           .until(() -> client.replication().stats().bytesSent(), sent -> sent > 0 && sent < 50_000);
     }
   }

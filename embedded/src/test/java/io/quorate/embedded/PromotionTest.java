@@ -144,7 +144,7 @@ class PromotionTest {
       await().until(() -> n2.client().replication().status().connectedReplicas() == 2);
       assertTrue(n2.isLeader());
       client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "1");
-      // Switch back to the original primary.
+      // Check that a second switchover, back to the original primary, also keeps all keys.
       var back = n2.demoteToReplica("n1");
       assertEquals(3, back.epoch());
       System.out.println(back.message());
@@ -159,7 +159,8 @@ class PromotionTest {
     var n2 = replica("n2", first);
     replica("n3", first);
     awaitReplicas(2);
-    first.close(); // persists state that names n1 as the primary
+    // Restart n1 cleanly first, so that the data on its disk records that it is the primary.
+    first.close();
     nodes.remove(first);
     var n1 = start("n1", Quorate.embedded().primary());
     IntStream.range(0, 300).forEach(i -> n2.client().kv().put("key/" + i, "v" + i));
@@ -244,7 +245,6 @@ class PromotionTest {
     replica("n2", n1);
     awaitReplicas(1);
     var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
-    // Start n3 last, so that it is the last node to become a voter.
     start("n3", third);
     n1.client().kv().put("key/0", "v0");
     var wrongCommand =
@@ -299,7 +299,8 @@ class PromotionTest {
     var replication = client.replication().withTimeout(Duration.ofSeconds(30));
     first.close();
     nodes.remove(first);
-    // The configuration of n2 sets neither a replication mode nor a write quorum.
+    // Node n2 has no replication mode or write quorum in its own configuration, so it must take
+    // both from the cluster when it is promoted.
     var lowered = replication.promote("n2");
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
     assertEquals(2, n2.clusterStatus().writeQuorum().orElseThrow().members());

@@ -92,7 +92,8 @@ class RestartedPrimaryTest {
       var slowHook = ProcessHandle.of(Long.parseLong(Files.readString(pid).strip())).orElseThrow();
       try (var client = nodes.client("n1").build()) {
         client.replication().promote("n2");
-        // A terminated process has no command, even if its parent has not reaped it yet.
+        // Detect that the hook's process was killed by its empty command line, which works even if
+        // the parent has not reaped the process yet.
         soon().atMost(Duration.ofSeconds(10)).until(() -> slowHook.info().command().isEmpty());
         soon().until(() -> hooks().contains("up n2 2"));
         nodes.awaitHealthy("n2");

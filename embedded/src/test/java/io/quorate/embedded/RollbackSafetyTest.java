@@ -246,7 +246,8 @@ class RollbackSafetyTest {
   void nothingIsReplayedAfterAPromotionWithoutLoss() {
     var nodes = new ReplicatedNodes(directory, "semi-sync", 3);
     resources.add(nodes);
-    // The primary rejects writes once its replicas have been unresponsive for an election timeout.
+    // Use a long election timeout, because the primary rejects writes once its replicas have been
+    // unresponsive for that long. This test needs it to accept one more write.
     nodes.set("raft.election_timeout_min", "5s");
     nodes.set("raft.election_timeout_max", "6s");
     nodes.startAll();

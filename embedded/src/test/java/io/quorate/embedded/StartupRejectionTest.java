@@ -67,7 +67,9 @@ class StartupRejectionTest {
   @Test
   void haltAfterFileCorruptionLastsUntilTheOperatorClearsIt() throws IOException {
     var value = new byte[1 << 18];
-    new Random(1).nextBytes(value); // incompressible, so that it fills most of the file
+    // Use random bytes, which cannot be compressed, so that the value fills most of the RocksDB
+    // file that the test corrupts.
+    new Random(1).nextBytes(value);
     try (var node = node("data").start()) {
       node.client().kv().put(Bytes.utf8("key"), Bytes.of(value));
     }

@@ -95,7 +95,10 @@ class TextSearchTest {
         "An [object] of java.util.Map has [keys].", hit.highlights().get(0).format("[", "]"));
   }
 
-  /** Follows the procedure in docs/guides/documents.md for changing the analyzer. */
+  /**
+   * Verifies the procedure in docs/guides/documents.md for changing a collection's text analyzer,
+   * which is to copy its documents into a new collection.
+   */
   @Test
   void collectionCanBeCopiedAndSearched() {
     var source = documents;

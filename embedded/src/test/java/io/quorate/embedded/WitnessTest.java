@@ -76,7 +76,8 @@ class WitnessTest {
     stop(n1);
 
     var admin = witness.client().admin().withTimeout(Duration.ofSeconds(30));
-    soon() // the witness needs a moment to detect the failures
+    // Retry, because the witness needs a moment to detect that both data nodes are down.
+    soon()
         .untilAsserted(
             () -> {
               var rejection = assertThrows(UnsafeOperationException.class, admin::planRecovery);

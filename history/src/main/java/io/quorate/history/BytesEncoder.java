@@ -28,7 +28,7 @@ public final class BytesEncoder {
         return text;
       }
     } catch (CharacterCodingException e) {
-      // Not UTF-8: fall through to hexadecimal.
+      // The bytes are not valid UTF-8, so they are encoded as hexadecimal below.
     }
     return "0x" + HexFormat.of().formatHex(bytes);
   }
@@ -52,7 +52,8 @@ public final class BytesEncoder {
       try {
         return HexFormat.of().parseHex(text, 2, text.length());
       } catch (IllegalArgumentException e) {
-        // Not hexadecimal, so this is literal text from a handwritten history.
+        // The text is not valid hexadecimal, so treat it as literal text from a handwritten
+        // history.
       }
     }
     return text.getBytes(StandardCharsets.UTF_8);

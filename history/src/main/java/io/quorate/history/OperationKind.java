@@ -8,13 +8,13 @@ public final class OperationKind {
   /** Reads a register. A null value means that the key is absent. */
   public static final String READ = "read";
 
-  /** Writes a register. */
+  /** Writes a value to a single key, which the checkers model as a register. */
   public static final String WRITE = "write";
 
   /** Compares and sets a register. The value is {@code [from, to]}. */
   public static final String CAS = "cas";
 
-  /** Deletes a register. */
+  /** Deletes a single key, which the checkers model as a register. */
   public static final String DELETE = "delete";
 
   /**

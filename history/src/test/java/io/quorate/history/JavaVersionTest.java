@@ -22,7 +22,8 @@ class JavaVersionTest {
       for (var classFile : classes) {
         try (var file = new DataInputStream(Files.newInputStream(classFile))) {
           assertEquals(0xCAFEBABE, file.readInt());
-          file.readUnsignedShort(); // the minor version
+          // Skip the class file's minor version, which precedes the major version.
+          file.readUnsignedShort();
           assertEquals(JAVA_17, file.readUnsignedShort(), classFile::toString);
         }
       }

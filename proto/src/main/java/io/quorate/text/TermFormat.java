@@ -22,7 +22,10 @@ public final class TermFormat {
 
   private TermFormat() {}
 
-  /** Returns {@code "term 3"} in the first epoch, and {@code "epoch 2, term 1"} in later ones. */
+  /**
+   * Formats a Raft term for display: {@code "term 3"} in the first epoch (the tenure of a
+   * primary), and {@code "epoch 2, term 1"} in later ones.
+   */
   public static String format(long rawTerm) {
     return rawTerm < PER_EPOCH
         ? "term " + rawTerm

@@ -14,7 +14,8 @@ class JavaVersionTest {
     var stub = getClass().getResourceAsStream("/io/quorate/proto/v1/KvGrpc.class");
     try (var file = new DataInputStream(stub)) {
       assertEquals(0xCAFEBABE, file.readInt());
-      file.readUnsignedShort(); // the minor version
+      // Skip the class file's minor version, which precedes the major version.
+      file.readUnsignedShort();
       assertEquals(JAVA_17, file.readUnsignedShort());
     }
   }

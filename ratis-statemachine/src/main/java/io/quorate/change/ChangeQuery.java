@@ -75,7 +75,8 @@ public final class ChangeQuery {
       Function<T, List<Change>> unpack) {
     var records = new ArrayList<ChangeRecord>();
     long[] remainingBytes = {byteBudget};
-    // Start at the first retained record to avoid iterating over trimmed data.
+    // Start no earlier than the oldest retained change, because trimmed changes may still be on
+    // disk and need not be scanned.
     long start = Math.max(counter, ChangeLog.load(state).first());
     if (limit > 0) {
       // The changes of one Raft entry are stored together, keyed by the sequence number of the

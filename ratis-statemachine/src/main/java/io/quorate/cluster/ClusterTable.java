@@ -30,7 +30,10 @@ public final class ClusterTable {
   /** The maximum number of election records retained. */
   public static final int MAX_ELECTIONS = 1000;
 
-  /** The maximum number of removed node IDs retained. Older removals are forgotten. */
+  /**
+   * The maximum number of IDs of removed nodes that are remembered to keep those nodes from
+   * rejoining. Older removals are forgotten.
+   */
   public static final int MAX_REMOVED_IDS = 1000;
 
   private ClusterTable() {}

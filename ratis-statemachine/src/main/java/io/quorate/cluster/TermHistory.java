@@ -17,7 +17,10 @@ import java.util.List;
  * Immutable.
  */
 public final class TermHistory {
-  /** The maximum number of terms retained. Older terms are forgotten. */
+  /**
+   * The maximum number of Raft terms whose first log index is remembered. Older terms are
+   * forgotten.
+   */
   static final int MAX_TERMS = 10_000;
 
   /**
@@ -28,7 +31,8 @@ public final class TermHistory {
 
   private record Start(long epoch, long term, long index) {}
 
-  private final List<Start> starts; // sorted by index, hence also by epoch and term
+  /** The start of each term, sorted by log index and therefore also by epoch and term. */
+  private final List<Start> starts;
 
   private TermHistory(List<Start> starts) {
     this.starts = starts;

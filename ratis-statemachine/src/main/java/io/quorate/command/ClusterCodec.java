@@ -102,7 +102,8 @@ public final class ClusterCodec {
   public static io.quorate.proto.internal.v1.SetReplicas encode(ReplicaSet replicas) {
     return io.quorate.proto.internal.v1.SetReplicas.newBuilder()
         .setPrimary(replicas.primary())
-        .addAllMembers(replicas.members().stream().sorted().toList()) // deterministic encoding
+        // Sort the members so that every node produces the same bytes.
+        .addAllMembers(replicas.members().stream().sorted().toList())
         .setWriteQuorum(replicas.rule())
         .setMode(replicas.mode())
         .setSyncQuorum(replicas.syncQuorum())

@@ -100,7 +100,10 @@ public sealed interface Command {
    */
   record DigestMark() implements Command {}
 
-  /** Changes the replicated settings. A value of 0 leaves a setting unchanged. */
+  /**
+   * A command that changes the replicated limits of the change log and of client sessions. A value
+   * of 0 leaves a setting unchanged.
+   */
   record Configure(
       long changeLogOperations,
       long changeLogBytes,
@@ -110,7 +113,10 @@ public sealed interface Command {
       long sessionMaxBytes)
       implements Command {}
 
-  /** Changes the in-sync set and its write quorum. Must be the only command in its log entry. */
+  /**
+   * A command that changes the set of in-sync replicas and how many of them must store each write.
+   * It must be the only command in its log entry.
+   */
   record SetReplicas(ReplicaSet replicas) implements Command {
     @Override
     public int minEntryVersion() {

@@ -191,7 +191,8 @@ final class DocumentValidator {
           throw new InvalidCommandException(
               "field \"%s\" must be a finite number; found %s".formatted(name, value.getNumber()));
         }
-        normalized.setNumber(value.getNumber() + 0.0); // -0.0 becomes 0.0
+        // Adding 0.0 turns -0.0 into 0.0, so that zero has only one stored form.
+        normalized.setNumber(value.getNumber() + 0.0);
       }
       case BOOLEAN -> normalized.setBoolean(value.getBoolean());
       case LIST -> {

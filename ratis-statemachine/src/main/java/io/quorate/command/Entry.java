@@ -31,7 +31,8 @@ public record Entry(
   public static final int RESULTS_PER_ENTRY = 2;
 
   /**
-   * The first entry version in which the command that opens a session may specify the session ID.
+   * The first log entry format version in which the command that opens a client session may
+   * specify the session ID.
    */
   public static final int EXPLICIT_SESSION_IDS = 3;
 
@@ -41,10 +42,13 @@ public record Entry(
    */
   public static final int REPLICA_SETS = 4;
 
-  /** The first entry version that supports collections and documents. */
+  /** The first log entry format version that supports collections and documents. */
   public static final int DOCUMENTS = 5;
 
-  /** The first entry version in which a collection may have text fields. */
+  /**
+   * The first log entry format version in which a collection may declare fields for full-text
+   * search.
+   */
   public static final int TEXT_FIELDS = 6;
 
   /**
@@ -54,16 +58,21 @@ public record Entry(
   public static final int BOUNDED_WORK = 7;
 
   /**
-   * The first entry version in which a document batch may be empty and an upsert may repeat an ID.
+   * The first log entry format version in which a batch of documents may be empty, and an upsert
+   * may contain the same document ID more than once.
    */
   public static final int FLEXIBLE_BATCHES = 7;
 
   /**
-   * The first entry version in which the change log records deletes of absent keys and documents.
+   * The first log entry format version in which the change log also records attempts to delete
+   * keys and documents that do not exist.
    */
   public static final int DELETE_TARGETS = 7;
 
-  /** The first entry version in which new collections use version 2 of the full-text analyzer. */
+  /**
+   * The first log entry format version in which new collections use version 2 of the full-text
+   * analyzer.
+   */
   public static final int TEXT_ANALYZER_2 = 7;
 
   /**

@@ -92,7 +92,7 @@ public sealed interface Filter {
     }
   }
 
-  /** Matches if all parts match. */
+  /** A filter that matches a document if all of the nested filters match it. */
   record And(List<Filter> parts) implements Filter {
     @Override
     public boolean matches(SortedMetadata metadata) {
@@ -110,7 +110,7 @@ public sealed interface Filter {
     }
   }
 
-  /** Matches if at least one part matches. */
+  /** A filter that matches a document if at least one of the nested filters matches it. */
   record Or(List<Filter> parts) implements Filter {
     @Override
     public boolean matches(SortedMetadata metadata) {
@@ -128,7 +128,7 @@ public sealed interface Filter {
     }
   }
 
-  /** Matches if the nested filter does not match. */
+  /** A filter that matches a document if the nested filter does not match it. */
   record Not(Filter part) implements Filter {
     @Override
     public boolean matches(SortedMetadata metadata) {

@@ -55,7 +55,7 @@ public final class Limits {
   /** The maximum number of dimensions of a vector. */
   public static final int DIMENSION = 4096;
 
-  /** The maximum number of field indexes per collection. */
+  /** The maximum number of metadata fields per collection that can have a secondary index. */
   public static final int FIELD_INDEXES = 16;
 
   /**

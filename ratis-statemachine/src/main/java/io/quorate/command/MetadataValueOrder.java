@@ -106,7 +106,7 @@ public final class MetadataValueOrder {
     long integerPart = (long) number;
     return integer != integerPart
         ? Long.compare(integer, integerPart)
-        : Double.compare(0, number - integerPart); // the fractional part decides
+        : Double.compare(0, number - integerPart);
   }
 
   /** Compares strings by code point, which is also the order of their UTF-8 encodings. */

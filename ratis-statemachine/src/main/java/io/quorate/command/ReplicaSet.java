@@ -50,7 +50,10 @@ public record ReplicaSet(
     this(primary, members, rule, mode, syncQuorum, forced, 1);
   }
 
-  /** Creates an in-sync set with a designated primary and no elections. */
+  /**
+   * Creates a set of in-sync replicas for a cluster whose primary is appointed rather than
+   * elected.
+   */
   public ReplicaSet(
       String primary,
       Set<String> members,

@@ -74,7 +74,7 @@ public final class Digest {
     return Hash128.read(sums, bucket * Hash128.BYTES);
   }
 
-  /** Returns the digest root, a single hash over all buckets. */
+  /** Returns a single hash of all of this node's data, computed from the hashes of all buckets. */
   public Hash128 root() {
     return RecordHasher.hash(sums);
   }

@@ -78,7 +78,8 @@ public record RangeDigest(
       byte[] record = value.bytes().array();
       Hash128 computedHash = hasher.compute(family, key, record);
       Hash128 storedHash = family == ColumnFamily.KV ? Hash128.read(record, 0) : computedHash;
-      Hash128 hash = computedHash.plus(storedHash); // also detects a corrupt stored hash
+      // Include the stored hash, so that a corrupt stored hash changes the digest too.
+      Hash128 hash = computedHash.plus(storedHash);
       records++;
       bytes += key.size() + record.length;
       sum = sum.plus(hash);

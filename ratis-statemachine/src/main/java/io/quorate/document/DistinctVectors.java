@@ -109,7 +109,8 @@ public record DistinctVectors(
           (key, value) -> {
             Hash128 next = Hash128.read(key.array(), prefix.size());
             if (found.size() > before && found.getLast().equals(next)) {
-              return false; // skip other documents with this vector
+              // Restart the scan after this vector, to skip the other documents that share it.
+              return false;
             }
             found.add(next);
             return found.size() < limit;

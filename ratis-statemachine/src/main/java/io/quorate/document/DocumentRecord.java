@@ -117,7 +117,8 @@ record DocumentRecord(
       while (in.readTag() != 0) {
         int size = in.readRawVarint32();
         int start = in.getTotalBytesRead();
-        in.readTag(); // the name is never empty, and is encoded first
+        // The first tag is always that of the field's name, because a name is never empty.
+        in.readTag();
         if (names.contains(in.readString())) {
           selected.addFields(Field.parser().parseFrom(metadata.array(), start, size));
         }

@@ -45,7 +45,10 @@ public final class DocumentTable {
   /** The names of the collections that the current log entry has dropped. */
   private final TreeSet<String> droppedNames = new TreeSet<>();
 
-  /** Creates a table for the log entry that the given batch belongs to. */
+  /**
+   * Creates an instance that applies the document writes of one log entry by adding them to the
+   * given batch.
+   */
   public DocumentTable(Batch batch, DocumentChangeListener effects) {
     this.batch = batch;
     this.budget = batch.budget();

@@ -43,7 +43,7 @@ final class FieldIndex {
     this.collection = collection;
   }
 
-  /** Returns all index keys of a document. */
+  /** Returns the secondary index keys for all values in a document's indexed metadata fields. */
   SortedSet<Bytes> keys(String id, Fields metadata) {
     var keys = new TreeSet<Bytes>();
     for (int field = 0; field < collection.options().getIndexesCount(); field++) {

@@ -11,7 +11,7 @@ import java.util.List;
  * collection.
  */
 public sealed interface IndexedContent permits DistinctVectors, TextFields {
-  /** Returns the collection number. */
+  /** Returns the internal number of the collection, which prefixes the keys of its records. */
   long collection();
 
   /** Returns the collection name. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * derived from the state machine's data and may lag behind it. Thread-safe.
  */
 public interface SearchIndex {
-  /** An instance without any indexes, for a state that has not been indexed yet. */
+  /** An implementation that provides no search indexes, for data that has not been indexed yet. */
   SearchIndex NONE =
       new SearchIndex() {
         @Override

@@ -70,7 +70,8 @@ final class Similarity {
     double length = Math.sqrt(sumOfSquares(vector));
     float[] direction = new float[vector.length];
     for (int i = 0; i < vector.length; i++) {
-      direction[i] = (float) (vector[i] / length) + 0.0f; // avoids -0.0
+      // Adding 0.0 turns -0.0 into 0.0, so that equal vectors have the same bytes.
+      direction[i] = (float) (vector[i] / length) + 0.0f;
     }
     return direction;
   }
@@ -116,7 +117,8 @@ final class Similarity {
           case EUCLIDEAN -> -distance(stored.array());
           case UNRECOGNIZED -> throw new IllegalStateException("collection has an unknown metric");
         };
-    return score + 0.0; // avoids -0.0, which sorts before 0.0
+    // Adding 0.0 turns -0.0 into 0.0, because -0.0 would sort as a lower score.
+    return score + 0.0;
   }
 
   /** Converts a score to a distance. A lower distance means a closer vector. */
@@ -162,7 +164,8 @@ final class Similarity {
       squaresOfEven += last * last;
     }
     double cosine = (dotOfEven + dotOfOdd) / (length * Math.sqrt(squaresOfEven + squaresOfOdd));
-    return Math.clamp(cosine, -1, 1); // rounding can push it slightly above 1
+    // Clamp the cosine, because rounding errors can push it slightly outside [-1, 1].
+    return Math.clamp(cosine, -1, 1);
   }
 
   private double distance(byte[] stored) {

@@ -50,7 +50,8 @@ public record TextFields(
     Hash128 fieldsHash =
         RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
     String label = "%d-%s-words-%s".formatted(collection, name, fieldsHash);
-    return analyzer == 1 ? label : label + "-v" + analyzer; // existing indexes keep their directory
+    // Analyzer version 1 gets no suffix, so that existing indexes keep their directory names.
+    return analyzer == 1 ? label : label + "-v" + analyzer;
   }
 
   /**

@@ -140,7 +140,8 @@ final class VectorSearch {
         find(snapshot);
       }
     } catch (FilterTooSelectiveException | UncheckedIOException e) {
-      nearest.clear(); // fall back to comparing all vectors
+      // Discard the partial results, because the caller will compare all vectors instead.
+      nearest.clear();
     }
     if (nearest.size() < limit) {
       nearest.clear();

@@ -100,7 +100,7 @@ final class CommandApplier {
     return digest.root();
   }
 
-  /** The context for applying one log entry. */
+  /** Applies the commands of one log entry, and holds the state that those commands share. */
   private final class EntryContext
       implements KvChangeListener, LeaseChangeListener, DocumentChangeListener {
     private final Batch batch;

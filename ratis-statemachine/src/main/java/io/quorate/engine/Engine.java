@@ -62,7 +62,8 @@ import org.jspecify.annotations.Nullable;
 public final class Engine implements AutoCloseable {
   private final RocksStore store;
   private final KvCache cache;
-  private final RecordHasher hasher = new RecordHasher(); // only used by the apply thread
+  /** The record hasher is not thread-safe, so only the apply thread uses this instance. */
+  private final RecordHasher hasher = new RecordHasher();
 
   /**
    * The command applier, or null after a failed batch write. In that case its cached state is ahead
@@ -84,14 +85,17 @@ public final class Engine implements AutoCloseable {
 
   private volatile StateSummary head;
 
+  /** The summary of the state as of the last batch that was written to the store. */
   @GuardedBy("commitLock")
-  private StateSummary stored; // the last summary passed to the store
+  private StateSummary stored;
 
+  /** The number of bytes written to the store since the engine was opened. */
   @GuardedBy("commitLock")
-  private long writtenBytes; // bytes written since the engine was opened
+  private long writtenBytes;
 
+  /** How many of the {@link #writtenBytes} have been flushed to disk. */
   @GuardedBy("commitLock")
-  private long flushedBytes; // the flushed part of writtenBytes
+  private long flushedBytes;
 
   private volatile TermIndex durable;
 
@@ -101,7 +105,10 @@ public final class Engine implements AutoCloseable {
    */
   private volatile long trimmedTo;
 
-  /** The highest log entry version applied so far. Only written by the apply thread. */
+  /**
+   * The highest format version of any log entry applied so far. Only the apply thread writes this
+   * field.
+   */
   private volatile int entryVersion;
 
   /**
@@ -346,7 +353,8 @@ public final class Engine implements AutoCloseable {
                 : before.nodesIndex());
     synchronized (commitLock) {
       onResults.accept(results);
-      cache.invalidate(batch); // before the write, which may fail
+      // Invalidate the cached keys first, because the write may fail with an exception.
+      cache.invalidate(batch);
       write(after, batch);
       head = after;
     }
@@ -431,7 +439,8 @@ public final class Engine implements AutoCloseable {
       target = stored;
       bytesToFlush = writtenBytes;
     }
-    do { // a RocksDB flush may return early
+    // A RocksDB flush may return before all writes are durable, so repeat it until they are.
+    do {
       store.flush();
     } while (flushedIndex() < target.applied().index());
     TermIndex reached;
@@ -491,12 +500,15 @@ public final class Engine implements AutoCloseable {
         : loaded.sessionCapacity(sessionId, Math.max(timeMs, head.timeMs()));
   }
 
-  /** Returns the number of open views. */
+  /** Returns the number of read snapshots ({@link StateView}s) that have not been closed yet. */
   public int openViews() {
     return store.openSnapshots();
   }
 
-  /** Returns the current digest root and the log position that it belongs to. */
+  /**
+   * Returns the current hash of all of this node's data, and the log position that the hash
+   * corresponds to.
+   */
   public DigestRoot digest() {
     StateSummary summary = head;
     return new DigestRoot(summary.applied(), summary.digestRoot().toString());

@@ -66,7 +66,8 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
     while (read < view.operations()) {
       List<ChangeRecord> changes = view.changeSummaries(read + 1, MAX_PENDING_UPDATES);
       if (changes.isEmpty() || changes.getFirst().counter() != read + 1) {
-        return null; // needed changes are no longer retained
+        // The index is unusable, because the change log no longer has the updates that it lacks.
+        return null;
       }
       updates.addAll(DocumentChanges.of(collection, changes));
       read = changes.getLast().counter();

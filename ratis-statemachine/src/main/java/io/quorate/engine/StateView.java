@@ -49,7 +49,7 @@ import java.util.function.LongConsumer;
  * keep working.
  */
 public final class StateView implements AutoCloseable {
-  /** The approximate maximum size of the changes returned by one call. */
+  /** The approximate maximum size, in bytes, of the change log records that one read returns. */
   private static final long MAX_CHANGE_BYTES = 4 << 20;
 
   private static final int HEADERS_PER_PAGE = 10_000;
@@ -88,7 +88,7 @@ public final class StateView implements AutoCloseable {
     return new StateView(state, new MeteredReader(state, reserve), head, cache, generation);
   }
 
-  /** Returns the log position of this view. */
+  /** Returns the position of the last log entry that this snapshot includes. */
   public TermIndex applied() {
     return head.applied();
   }

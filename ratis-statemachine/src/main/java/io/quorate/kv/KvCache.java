@@ -82,7 +82,10 @@ public final class KvCache {
     }
   }
 
-  /** Invalidates the keys that the batch writes or deletes. */
+  /**
+   * Removes the keys that the batch writes or deletes from the cache, so that readers do not get
+   * stale values.
+   */
   public void invalidate(Batch batch) {
     batch.forEachWrite(
         ColumnFamily.KV,
@@ -171,7 +174,8 @@ public final class KvCache {
         return false;
       }
       synchronized (this) {
-        if (ring == null) { // another thread may have allocated it
+        // Check again, because another thread may have allocated the buffer in the meantime.
+        if (ring == null) {
           ring = allocated;
         }
       }
@@ -225,12 +229,14 @@ public final class KvCache {
 
     void add(Bytes key, int hash, Bytes record) {
       if (slotOf(key, hash) >= 0) {
-        return; // already added by another reader
+        // Another reader has already cached this record.
+        return;
       }
       int size = HEADER_BYTES + key.size() + record.size();
       int remaining = bytes.capacity() - offset(end);
       if (remaining < size) {
-        end += remaining; // records never wrap around
+        // Skip to the start of the buffer, because a record must be stored contiguously.
+        end += remaining;
       }
       int start = offset(end);
       bytes.putInt(start, key.size()).putInt(start + 4, record.size());

@@ -104,7 +104,10 @@ public final class KvTable {
     return new Result.RangeDeleted(chunk.headers.size(), !chunk.resume.isEmpty(), chunk.resume);
   }
 
-  /** Collects as many keys as one operation may delete. */
+  /**
+   * Collects the keys for a range delete, stopping at the limit on how much one operation may
+   * delete.
+   */
   private final class Chunk implements StateReader.Visitor {
     /**
      * The maximum number of stored records that deleting one key touches, including the key's own
@@ -158,7 +161,8 @@ public final class KvTable {
     if (cached == null) {
       return KvQuery.header(batch, key).orElse(null);
     }
-    batch.budget().read(key.size() + cached.recordSize()); // costs the same as a cache miss
+    // Charge a cache hit like a miss, because every node must count the same amount of work.
+    batch.budget().read(key.size() + cached.recordSize());
     batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
     return KvRecord.withoutValue(key, cached.header());
   }

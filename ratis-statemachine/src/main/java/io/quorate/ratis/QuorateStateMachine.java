@@ -191,7 +191,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   private void fail(TermIndex position, Throwable cause) {
-    failed = true; // continuing would let replicas diverge silently
+    // Apply no further entries, because skipping this one would make replicas diverge silently.
+    failed = true;
     host.applyFailed(position, cause);
   }
 

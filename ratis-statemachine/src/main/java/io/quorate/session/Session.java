@@ -124,7 +124,9 @@ final class Session {
     bytes += record.bytes();
   }
 
-  /** Adds a result that will be stored when the current log entry is complete. */
+  /**
+   * Buffers an operation's result, which is stored after the current log entry has been applied.
+   */
   void addPending(long sequence, OperationResult result) {
     pending.put(sequence, result);
     bytes += ResultRecord.bytesOf(result);

@@ -64,7 +64,10 @@ public final class SessionTable {
     this.effects = effects;
   }
 
-  /** Prepares for applying a log entry of the given version. */
+  /**
+   * Selects the storage format for operation results, based on the format version of the log entry
+   * that is about to be applied.
+   */
   public void beginEntry(int version) {
     recordPerEntry = version >= Entry.RESULTS_PER_ENTRY;
   }
@@ -224,7 +227,8 @@ public final class SessionTable {
     batch.putNew(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
     effects.changed(sessionId, "opened", 0, batch);
-    var _ = find(sessionId, batch); // cache it for its first operation
+    // Load the new session into the cache, so that its first operation finds it there.
+    var _ = find(sessionId, batch);
     return new Result.SessionOpened(sessionId, limits.ttlMs());
   }
 
@@ -288,7 +292,9 @@ public final class SessionTable {
       }
       Session session =
           Objects.requireNonNull(find(id, batch), "expiry index refers to a missing session");
-      batch.budget().read(session.bytes); // charged even on a cache hit, for determinism
+      // Count the read even if the session was cached, because every node must count the same
+      // amount of work.
+      batch.budget().read(session.bytes);
       if (!session.header.ended()) {
         endSession(session, "expired", batch);
       }

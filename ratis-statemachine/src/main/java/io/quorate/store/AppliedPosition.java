@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeMs the cluster time of the last entry that had commands, or 0 if there was none
  */
 public record AppliedPosition(TermIndex applied, long timeMs) {
-  /** The position of an empty state. */
+  /** The position of a database to which no log entry has been applied yet. */
   public static final AppliedPosition START = new AppliedPosition(TermIndex.NONE, 0);
 
   public static AppliedPosition read(@Nullable Bytes stored) {

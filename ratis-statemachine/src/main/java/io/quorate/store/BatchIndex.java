@@ -22,14 +22,16 @@ final class BatchIndex {
    */
   private @Nullable NavigableMap<Bytes, Slot> sorted;
 
-  /** A key that the entry has read or written. */
+  /** Tracks one key that the current log entry has read or written. */
   static final class Slot {
     final Bytes key;
     boolean baseKnown;
-    @Nullable Hash128 base; // hash before the entry; null if absent
+    /** The record's hash before the current log entry, or null if the record did not exist. */
+    @Nullable Hash128 base;
     boolean written;
-    @Nullable Bytes value; // null if deleted; valid only if written
-    @Nullable Hash128 hash; // hash of the value, if already known
+    /** The hash of the new record, or null if it has not been computed yet. */
+    @Nullable Bytes value;
+    @Nullable Hash128 hash;
 
     private Slot(Bytes key) {
       this.key = key;

@@ -13,7 +13,10 @@ public final class DeletedRecordVersions {
   private final Batch batch;
   private final TreeMap<Bytes, Long> versions = new TreeMap<>();
 
-  /** Creates an empty instance for the log entry that the given batch belongs to. */
+  /**
+   * Creates an empty record of deleted versions for the log entry whose writes the given batch
+   * collects.
+   */
   public DeletedRecordVersions(Batch batch) {
     this.batch = batch;
   }

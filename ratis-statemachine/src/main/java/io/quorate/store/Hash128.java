@@ -9,7 +9,7 @@ public record Hash128(long high, long low) {
 
   public static final Hash128 ZERO = new Hash128(0, 0);
 
-  /** An arbitrary order that is the same on every node. */
+  /** Sorts hashes in an order that is arbitrary, but the same on every node. */
   public static final Comparator<Hash128> ORDER =
       Comparator.comparingLong(Hash128::high).thenComparingLong(Hash128::low);
 

@@ -25,7 +25,8 @@ import org.rocksdb.util.Environment;
  * directory.
  */
 public final class RocksLibrary {
-  private static boolean loaded; // guarded by the class
+  /** Whether the native library has been loaded. Guarded by this class's monitor. */
+  private static boolean loaded;
 
   private RocksLibrary() {}
 
@@ -44,7 +45,9 @@ public final class RocksLibrary {
     try {
       return PackagedLibrary.find().tryLoadNextToJar();
     } catch (IOException | RuntimeException e) {
-      return false; // for example, the jar is not a regular file
+      // Let the caller use another location. This happens if the jar is not a regular file, for
+      // example.
+      return false;
     }
   }
 
@@ -69,7 +72,8 @@ public final class RocksLibrary {
     try {
       PackagedLibrary library = PackagedLibrary.find();
       if (library.tryLoadNextToJar()) {
-        DurableFiles.deleteTree(directory); // remove a copy left by an earlier start
+        // The shared library was loaded, so a copy extracted at an earlier startup is not needed.
+        DurableFiles.deleteTree(directory);
       } else {
         RocksDB.loadLibrary(List.of(library.extractTo(directory).toString()));
       }
@@ -119,7 +123,8 @@ public final class RocksLibrary {
         RocksDB.loadLibrary(List.of(versionDirectory.toString()));
         return true;
       } catch (UnsatisfiedLinkError e) {
-        return false; // for example, a noexec mount
+        // Loading can fail even if the file is intact, for example on a noexec file system.
+        return false;
       }
     }
 
@@ -141,7 +146,8 @@ public final class RocksLibrary {
               StandardCopyOption.ATOMIC_MOVE,
               StandardCopyOption.REPLACE_EXISTING);
         } finally {
-          Files.deleteIfExists(partialFile); // frees the space if the disk is full
+          // Delete any partial copy, so that it does not waste space on a disk that may be full.
+          Files.deleteIfExists(partialFile);
         }
       }
       deleteOtherVersions(directory, versionDirectory);

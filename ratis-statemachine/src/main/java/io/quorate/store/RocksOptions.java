@@ -73,8 +73,8 @@ final class RocksOptions implements AutoCloseable {
                 .setParanoidChecks(true)
                 .setWriteBufferManager(buffers)
                 .setMaxOpenFiles(options.maxOpenFiles())
-                // By default, RocksDB starts 16 file-opening threads even to open a single SST
-                // file.
+                // Limit the threads that open SST files, because by default RocksDB starts 16 even
+                // for a single file.
                 .setMaxFileOpeningThreads(FILE_OPENING_THREADS)
                 .setMaxBackgroundJobs(options.backgroundJobs())
                 // Sync files incrementally, so that the next fsync of the Raft log does not
@@ -124,7 +124,8 @@ final class RocksOptions implements AutoCloseable {
             .setLevel0FileNumCompactionTrigger(8)
             .setTableFormatConfig(table)
             .setLevelCompactionDynamicLevelBytes(true)
-            // The bundled native library supports LZ4.
+            // Use LZ4, because support for it is built into the RocksDB library that Quorate
+            // bundles.
             .setCompressionType(CompressionType.LZ4_COMPRESSION));
   }
 

@@ -92,7 +92,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   private final ReentrantReadWriteLock lifecycle = new ReentrantReadWriteLock();
 
-  private boolean closed; // guarded by lifecycle
+  /** Whether the database has been closed. Guarded by {@link #lifecycle}. */
+  private boolean closed;
 
   /**
    * Whether the store has started to close. Long scans check this flag and abort, because they
@@ -100,7 +101,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   private volatile boolean closing;
 
-  private final Set<Snapshot> snapshots = new HashSet<>(); // guarded by its own monitor
+  /** The snapshots that are still open. Guarded by the set's own monitor. */
+  private final Set<Snapshot> snapshots = new HashSet<>();
 
   /**
    * The options of the manual compactions in progress, kept so that closing can cancel them.
@@ -171,7 +173,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
       options
           .db()
           .setCreateIfMissing(create)
-          .setCreateMissingColumnFamilies(mode != Mode.READ) // old formats lack some
+          // A database in an older disk format lacks some of the column families.
+          .setCreateMissingColumnFamilies(mode != Mode.READ)
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
       descriptors.add(
@@ -190,7 +193,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
       var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
       ColumnFamilyHandle defaultFamily = opened.next();
-      for (ColumnFamily columnFamily : ColumnFamily.values()) { // a missing family reads as empty
+      // A missing column family is mapped to the unused default one, so that it appears empty.
+      for (ColumnFamily columnFamily : ColumnFamily.values()) {
         families.put(columnFamily, existing.contains(columnFamily) ? opened.next() : defaultFamily);
       }
       return new RocksStore(directory, options, db, defaultFamily, families);
@@ -306,7 +310,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
               if (found != null) {
                 return found.value();
               }
-            } else { // rare; the write buffer cannot look up these keys
+            } else {
+              // The write buffer does not index this column family, so pass its writes to RocksDB
+              // before reading. Such reads are rare.
               drainWriteBuffer(database);
             }
           }
@@ -319,7 +325,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
     return get(columnFamily, key, readFlushed);
   }
 
-  /** Scans the latest state. */
+  /** Scans a key range in the latest data, rather than in a snapshot. */
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     use("scanning", this::drainWriteBuffer);
@@ -345,7 +351,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   List<@Nullable Bytes> getAll(ColumnFamily columnFamily, List<Bytes> keys, ReadOptions options) {
-    if (keys.isEmpty()) { // multiGet rejects an empty list
+    // Return early, because RocksDB's multiGet rejects an empty list of keys.
+    if (keys.isEmpty()) {
       return new ArrayList<>();
     }
     return use(
@@ -359,7 +366,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
           var found = new ArrayList<@Nullable Bytes>(keys.size());
           for (int i = 0; i < values.size(); i++) {
             byte @Nullable [] value = values.get(i);
-            // multiGet also returns null for a failed read. A single get tells the two apart.
+            // RocksDB's multiGet returns null for both a missing key and a failed read. Read the
+            // key again with get, which throws if the read fails.
             found.add(value == null ? get(columnFamily, keys.get(i), options) : Bytes.wrap(value));
           }
           return found;
@@ -446,7 +454,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
               try {
                 write(database);
               } finally {
-                writeBuffer.clear(); // the exception tells the caller that the write failed
+                // Discard the writes even on failure, because the caller then gets the exception.
+                writeBuffer.clear();
               }
               writeThrough = false;
             }
@@ -466,7 +475,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
         try {
           write(database);
         } catch (RocksDBException e) {
-          writeThrough = true; // so that the next write reports the error too
+          // Make the next write go to RocksDB immediately, so that it reports the error too.
+          writeThrough = true;
           throw e;
         }
         writeBuffer.clear();
@@ -697,7 +707,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
       reader.verifyChecksum();
       return true;
     } catch (RocksDBException e) {
-      // Compaction has removed the file since it was listed.
+      // Ignore the error if compaction has removed the file since it was listed.
       if (Files.notExists(file) && !liveFiles().contains(file)) {
         return false;
       }

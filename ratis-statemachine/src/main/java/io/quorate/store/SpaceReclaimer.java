@@ -58,7 +58,8 @@ final class SpaceReclaimer {
       List<String> files =
           store.use("compacting", db -> names(levels(db).get(currentLevel).files()));
       List<String> candidates = store.use("compacting", db -> withDeletions(db, files));
-      if (level == 0 && !candidates.isEmpty()) { // level 0 files overlap, so compact all
+      // The key ranges of level 0 files overlap, so these files must be compacted together.
+      if (level == 0 && !candidates.isEmpty()) {
         reclaim(0, files, true);
       } else {
         candidates.forEach(file -> reclaim(currentLevel, List.of(file), true));
@@ -92,7 +93,8 @@ final class SpaceReclaimer {
 
   private SplitFiles compactOrSplit(RocksDB db, int level, List<String> files, boolean maySplit)
       throws RocksDBException {
-    long spareBytes = spare.getAsLong(); // reread, since compaction may free no space
+    // Check the free disk space every time, because the last compaction may have freed none.
+    long spareBytes = spare.getAsLong();
     if (spareBytes < 0) {
       return SplitFiles.NONE;
     }
@@ -110,7 +112,8 @@ final class SpaceReclaimer {
         last = last == null || compare(file.largestKey(), last) > 0 ? file.largestKey() : last;
       }
     }
-    if (first == null || last == null) { // already compacted by RocksDB
+    if (first == null || last == null) {
+      // RocksDB has already compacted these files, so there is nothing to do.
       return SplitFiles.NONE;
     }
     var inputs = new ArrayList<>(files);
@@ -168,7 +171,8 @@ final class SpaceReclaimer {
 
   /** Returns the table properties of a file, or null if compaction has just removed it. */
   private @Nullable TableProperties properties(RocksDB db, String file) throws RocksDBException {
-    if (!properties.containsKey(file)) { // the Java API only fetches properties in bulk
+    // Reload the properties of all files, because the Java API cannot fetch those of one file.
+    if (!properties.containsKey(file)) {
       properties.clear();
       db.getPropertiesOfAllTables(family)
           .forEach((path, table) -> properties.put(name(path), table));

@@ -182,7 +182,8 @@ public final class StateDirectory {
         Files.createLink(to, from);
         return;
       } catch (IOException | UnsupportedOperationException e) {
-        // The file systems differ, or hard links are unsupported. Copy instead.
+        // Fall back to copying, because the paths are on different file systems or hard links are
+        // not supported.
       }
     }
     Files.copy(from, to);

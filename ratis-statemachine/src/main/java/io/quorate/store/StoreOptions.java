@@ -29,9 +29,10 @@ public record StoreOptions(
   public static final StoreOptions SMALL = new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, 64, 1);
 
   public StoreOptions {
+    // The block cache needs a minimum size, because a cache with no room crashes the process.
     if (writeBufferBytes < 64 * 1024
         || totalWriteBufferBytes < writeBufferBytes
-        || blockCacheBytes < MIB) { // a cache with no room crashes the process
+        || blockCacheBytes < MIB) {
       throw new IllegalArgumentException(
           "the write buffer must be at least 64 KiB, the total write buffer size at least one write"
               + " buffer, and the block cache at least 1 MiB; found "

@@ -40,7 +40,7 @@ public final class WorkBudget {
   private boolean enforced;
   private long used;
 
-  // Counters for the current operation.
+  // These counters track the work done by the operation that is being applied.
   private long usedBefore;
   private long recordsRead;
   private long bytesRead;
@@ -66,14 +66,17 @@ public final class WorkBudget {
     values = 0;
   }
 
-  /** Charges the budget for reading one record of the given size. */
+  /** Counts the read of one record of the given size toward the log entry's work limit. */
   public void read(long bytes) {
     recordsRead++;
     bytesRead += bytes;
     used += UNIT + bytes * BYTE_READ;
   }
 
-  /** Charges the budget for writing or deleting one record of the given size. */
+  /**
+   * Counts the write or deletion of one record of the given size toward the log entry's work
+   * limit.
+   */
   public void write(long bytes) {
     recordsWritten++;
     bytesWritten += bytes;
@@ -88,7 +91,10 @@ public final class WorkBudget {
     used += 2 * bytes * BYTE_WRITTEN;
   }
 
-  /** Charges the budget for decoding or encoding the given number of metadata values. */
+  /**
+   * Counts decoding or encoding the given number of metadata values toward the log entry's work
+   * limit.
+   */
   public void decode(long count) {
     values += count;
     used += count * VALUE_DECODED;
@@ -102,12 +108,14 @@ public final class WorkBudget {
     used += count * VALUE_COMPARED + bytes * BYTE_COMPARED;
   }
 
-  /** Charges the budget for validating, normalizing and hashing one vector. */
+  /** Counts validating, normalizing and hashing one vector toward the log entry's work limit. */
   public void vector(int dimensions) {
     used += dimensions * VECTOR_COMPONENT;
   }
 
-  /** Returns whether the current operation has used up its budget. */
+  /**
+   * Returns whether the current operation has reached the limit on how much it may read and write.
+   */
   public boolean isExhausted() {
     return isExhaustedAfter(0, 0);
   }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * valid until {@link #clear}. An instance is reused for successive batches. Not thread-safe.
  */
 final class WriteBatchWriter {
-  // ValueType tags from db/dbformat.h, unchanged since column families were introduced.
+  // These record type tags come from RocksDB's db/dbformat.h. They have not changed since RocksDB
+  // introduced column families.
   private static final byte DELETE = 0x4;
   private static final byte PUT = 0x5;
 
@@ -56,14 +57,17 @@ final class WriteBatchWriter {
         });
   }
 
-  /** Appends a put, and returns its handle. */
+  /** Appends a put to the batch, and returns a handle that encodes the put's offset and length. */
   long put(ColumnFamily columnFamily, Bytes key, Bytes value) {
     int begin = begin(PUT, columnFamily, key, value.size());
     writeString(value);
     return handle(begin);
   }
 
-  /** Appends a delete, and returns its handle. */
+  /**
+   * Appends a delete to the batch, and returns a handle that encodes the delete's offset and
+   * length.
+   */
   long delete(ColumnFamily columnFamily, Bytes key) {
     return handle(begin(DELETE, columnFamily, key, 0));
   }

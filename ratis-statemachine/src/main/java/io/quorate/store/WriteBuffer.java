@@ -232,7 +232,8 @@ final class WriteBuffer {
 
   void clear() {
     operations.clear();
-    if (keyCount > MAX_RECORDS) { // a large entry made the arrays grow
+    // Release the extra memory if a large log entry made the arrays grow.
+    if (keyCount > MAX_RECORDS) {
       latestWrites = new long[MAX_RECORDS];
       index = new long[2 * MAX_RECORDS];
     } else {

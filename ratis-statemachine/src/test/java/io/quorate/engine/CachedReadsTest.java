@@ -76,7 +76,8 @@ class CachedReadsTest {
         Bytes key = key(random);
         boolean deletes = random.nextInt(6) == 0;
         String value = deletes ? DELETED : "v" + (driver.index + 1) + "." + j;
-        // Record the value before applying it. No view can read this index earlier.
+        // Record the expected value before applying the write, so that a concurrent reader never
+        // sees an unrecorded value.
         written
             .computeIfAbsent(key, _ -> new ConcurrentSkipListMap<>())
             .put(driver.index + 1, value);

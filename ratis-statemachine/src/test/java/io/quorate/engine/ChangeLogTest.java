@@ -184,7 +184,8 @@ class ChangeLogTest extends EngineFixture {
   @Test
   void trimmingReclaimsDiskSpace() {
     driver.run(new Command.Configure(100, 0, 0, 0, 0, 0));
-    Random random = new Random(1); // random values do not compress
+    // Use random values, so that compression does not shrink the files.
+    Random random = new Random(1);
     byte[] value = new byte[1000];
     for (int i = 1; i <= 4000; i++) {
       random.nextBytes(value);

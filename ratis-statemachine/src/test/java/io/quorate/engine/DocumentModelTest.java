@@ -164,7 +164,8 @@ class DocumentModelTest {
       documents.put(id, document.build());
     }
     var batch = new ArrayList<>(documents.values());
-    if (precondition.isNone() && random.nextInt(4) == 0) { // an upsert may repeat an ID
+    // Sometimes repeat a document ID, which is allowed in a put without a precondition.
+    if (precondition.isNone() && random.nextInt(4) == 0) {
       batch.add(batch.getFirst().toBuilder().setId(batch.getLast().getId()).build());
     }
     return new DocumentOperation.Put(name(), batch, precondition);
@@ -266,7 +267,6 @@ class DocumentModelTest {
             field(name, object(Fields.newBuilder().addFields(field(operator, operand)).build())));
       }
     }
-    // Remove duplicate field names.
     var byName = new TreeMap<String, Field>();
     filter.getFieldsList().forEach(each -> byName.put(each.getName(), each));
     return Fields.newBuilder().addAllFields(byName.values()).build();

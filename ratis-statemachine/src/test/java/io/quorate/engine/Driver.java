@@ -34,7 +34,7 @@ final class Driver implements AutoCloseable {
     return engine.apply(1, index, new Entry(timeMs, timeMs, Arrays.asList(commands)));
   }
 
-  /** Applies a command in its own entry, without a session. */
+  /** Applies a command in a log entry of its own, without a client session. */
   Result run(Command command) {
     return entry(ProposedCommand.of(command)).getFirst().result();
   }

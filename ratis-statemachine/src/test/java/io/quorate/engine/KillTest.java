@@ -57,7 +57,7 @@ class KillTest {
         System.out.println("durable " + engine.flush().index());
       }
     } catch (StateReplacedException e) {
-      // The engine was closed after the last entry.
+      // Stop flushing, because the main thread has applied the last entry and closed the engine.
     }
   }
 
@@ -78,13 +78,15 @@ class KillTest {
               assertTrue(
                   applied >= durable,
                   "durable index was " + durable + ", but reopened at " + applied);
-              // Let the process run for a random number of flushes.
+              // Read a random number of progress lines, so that the child process is killed at a
+              // different point each time.
               String line = opened;
               for (int i = random.nextInt(20); i > 0 && line != null; i--) {
                 line = out.readLine();
                 durable = Math.max(durable, durable(line));
               }
-              // Kill through the process handle, which leaves the output readable.
+              // Kill the child through its ProcessHandle, so that its remaining output can still
+              // be read.
               process.toHandle().destroyForcibly();
               durable =
                   Math.max(durable, out.lines().mapToLong(KillTest::durable).max().orElse(-1));

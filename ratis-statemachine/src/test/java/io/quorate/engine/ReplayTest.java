@@ -70,7 +70,8 @@ class ReplayTest {
               }
               if (random.nextInt(25) == 0 && crashes++ < 8) {
                 TermIndex durable = engine.durable();
-                // Without a write-ahead log, closing loses the same data as a crash.
+                // Closing the engine simulates a crash: RocksDB's write-ahead log is disabled, so
+                // unflushed writes are lost.
                 engine.close();
                 engine = Engine.open(state, StoreOptions.SMALL);
                 assertTrue(engine.applied().index() >= durable.index());
@@ -129,7 +130,8 @@ class ReplayTest {
     for (int round = 0; round < 8; round++) {
       TermIndex last;
       try (var driver = new Driver(state)) {
-        driver.put("a", "1".repeat(300_000)); // overfills the memtable, forcing a flush
+        // This value does not fit in the memtable, so it forces RocksDB to flush.
+        driver.put("a", "1".repeat(300_000));
         last = new TermIndex(1, driver.index + 1);
         driver.engine.advance(last.term(), last.index());
         assertEquals(last, driver.engine.flush());

@@ -61,7 +61,8 @@ class StateViewTest {
       try (StateView view = driver.engine.view()) {
         driver.put("c", "3");
         List<Bytes> keys = List.of(Bytes.utf8("b"), Bytes.utf8("c"), Bytes.utf8("a"));
-        List<Optional<KeyValue>> found = view.getAll(keys); // read first, while nothing is cached
+        // Call getAll before get, so that getAll reads from the store rather than from the cache.
+        List<Optional<KeyValue>> found = view.getAll(keys);
         assertEquals(Bytes.utf8("2"), found.getFirst().orElseThrow().value());
         assertTrue(found.get(1).isEmpty());
         assertEquals(keys.stream().map(view::get).toList(), found);

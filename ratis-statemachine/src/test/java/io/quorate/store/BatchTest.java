@@ -32,7 +32,8 @@ class BatchTest {
               getAll(batch, expected);
               store.write(batch);
               getAll(store, expected);
-              switch (random.nextInt(12)) { // by default, the batch stays buffered
+              // Read or flush only occasionally, so that most batches stay in the write buffer.
+              switch (random.nextInt(12)) {
                 case 0 -> compare(store, expected);
                 case 1 -> compare(new Batch(store, 1, entry, 0, 0, new RecordHasher()), expected);
                 case 2 -> store.flush();

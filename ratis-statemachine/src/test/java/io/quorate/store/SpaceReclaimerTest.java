@@ -122,7 +122,8 @@ class SpaceReclaimerTest {
 
   private static void write(
       RocksStore store, ColumnFamily columnFamily, IntPredicate selected, boolean puts) {
-    var random = new Random(7); // random values do not compress
+    // Use random values, so that compression does not shrink the files.
+    var random = new Random(7);
     for (int i = 0; i < KEYS; i++) {
       if (selected.test(i)) {
         var batch = new Batch(store, 1, i + 1, 0, 0, new RecordHasher());

@@ -120,7 +120,8 @@ public final class Main {
       Thread.currentThread().interrupt();
       return 0;
     } catch (RuntimeException | Error e) {
-      if (node.isStopping()) { // startup was interrupted by shutdown
+      // The exception is not a failure, because a shutdown request interrupted startup.
+      if (node.isStopping()) {
         return 0;
       }
       // Close the node, or the threads that have already started would keep running.
@@ -144,7 +145,10 @@ public final class Main {
     }
   }
 
-  /** Exits with status 1, so that a supervisor restarts the node. */
+  /**
+   * Exits with status 1 after a fatal error, so that a process supervisor such as systemd restarts
+   * the node.
+   */
   private static void exitAfterFatalError() {
     try {
       Thread.ofPlatform().name("quorate-exit-timeout").start(Main::haltAfterTimeout);

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
  * adding an exclusion.
  */
 class ArchitectureTest {
-  /** The classes of the engine and the server, excluding tests and generated protobuf messages. */
+  /**
+   * The engine and server classes that the rules apply to. Tests and generated protobuf messages
+   * are excluded.
+   */
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

@@ -99,7 +99,10 @@ class FatalErrorTest {
     }
   }
 
-  /** Starts a periodic task while the node opens its group, as the node's own components do. */
+  /**
+   * Starts a periodic task that can be made to fail. The task starts while the node opens its Raft
+   * group, just as the node's own periodic tasks do.
+   */
   private static UnaryOperator<KvApi> failingTask(BooleanSupplier fail) {
     return api -> {
       var _ =

@@ -63,8 +63,6 @@ public final class ClusterControl {
     this.timeout = timeout;
   }
 
-  // ---- cluster state ----
-
   /**
    * Returns the names of all nodes.
    *
@@ -170,8 +168,6 @@ public final class ClusterControl {
                     && each.voter() != node.learner());
   }
 
-  // ---- node faults ----
-
   /**
    * Kills the leader's process with SIGKILL. Does not wait for a new leader.
    *
@@ -228,7 +224,8 @@ public final class ClusterControl {
   public void restart(String node) {
     requireRestartable(node);
     var local = processes.node(node);
-    var _ = processes.process(local); // throws if the node is not running
+    // Look up the process first, because the lookup throws if the node is not running.
+    var _ = processes.process(local);
     Faults.run(new GracefulStopFault(node, processes)::inject);
     start(node);
     await(
@@ -344,8 +341,6 @@ public final class ClusterControl {
     var _ = admin.withTimeout(timeout).undrainNode(node);
   }
 
-  // ---- disk faults ----
-
   /**
    * Checks the prerequisites of {@link #stallDisk}: Linux, root privileges, {@code fsfreeze}, and a
    * dedicated file system for the node's data. The test kit does not create that file system; it
@@ -410,8 +405,6 @@ public final class ClusterControl {
       if (stalledDisks.remove(stall.node(), this)) Faults.run(stall::undo);
     }
   }
-
-  // ---- network faults ----
 
   /**
    * Checks the prerequisites of {@link #partition}: Linux, root privileges, {@code nft}, and more
@@ -580,8 +573,6 @@ public final class ClusterControl {
     }
     return Optional.of(status).filter(this::isHealthy);
   }
-
-  // ---- waiting ----
 
   private <T> T await(String timeoutMessage, Supplier<Optional<T>> probe) {
     var deadline = System.nanoTime() + timeout.toNanos();

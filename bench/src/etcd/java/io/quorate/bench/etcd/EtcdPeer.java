@@ -70,7 +70,8 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
     await("etcd accepts writes", this::acceptsWrites);
   }
 
-  // Raises the backend quota, because the default of 2 GiB is too small for continuous writes.
+  // Returns the command that starts an etcd node. It raises etcd's storage quota, because the
+  // default of 2 GiB is too small for continuous writes.
   private List<String> command(NodeLocation location) {
     var client = "http://" + location.address(0);
     var peer = "http://" + location.address(1);

@@ -17,6 +17,6 @@ final class ResponseFuture<T> extends CompletableFuture<T> implements StreamObse
 
   @Override
   public void onCompleted() {
-    // onNext has already completed the future.
+    // There is nothing to do, because onNext has already completed the future.
   }
 }

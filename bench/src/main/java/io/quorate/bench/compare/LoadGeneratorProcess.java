@@ -66,7 +66,9 @@ public final class LoadGeneratorProcess implements AutoCloseable {
     command.addAll(endpoints);
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     tasks = new ObjectOutputStream(process.getOutputStream());
-    tasks.flush(); // the child blocks until it has read the stream header
+    // Flush the object stream's header now, because the child blocks until it has read the
+    // header.
+    tasks.flush();
     responses = new ObjectInputStream(process.getInputStream());
   }
 
@@ -80,7 +82,8 @@ public final class LoadGeneratorProcess implements AutoCloseable {
         responses.flush();
       }
     } catch (EOFException e) {
-      System.exit(0); // no more tasks
+      // The parent process has closed standard input, so no more tasks will arrive.
+      System.exit(0);
     }
   }
 

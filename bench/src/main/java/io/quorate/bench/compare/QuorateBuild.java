@@ -96,7 +96,8 @@ final class QuorateBuild implements BenchmarkedStore {
 
   /** Runs a CLI command of this build and returns its JSON output. */
   private String quorate(String... arguments) throws IOException, InterruptedException {
-    // Use the same JVM options as ./quorate.
+    // Use the JVM options of the ./quorate launcher script, so that the CLI runs as it does for
+    // users.
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
     command.addAll(
@@ -146,7 +147,9 @@ final class QuorateBuild implements BenchmarkedStore {
 
   private ProcessHandle process(Node node) {
     return ProcessHandle.of(node.pid())
-        .filter(process -> process.info().command().isPresent()) // a zombie process has no command
+        // A zombie process has exited but still has a handle. It is recognized by its missing
+        // command.
+        .filter(process -> process.info().command().isPresent())
         .orElseThrow(() -> new AssertionError(exitMessage(node)));
   }
 

@@ -4,7 +4,9 @@ import io.quorate.bench.measurement.BenchmarkRoundResult;
 import io.quorate.bench.measurement.MedianAndRange;
 import java.util.List;
 
-/** A metric that is checked for regressions. */
+/**
+ * A performance metric on which HEAD is compared with the baseline commit to detect regressions.
+ */
 enum RegressionMetric {
   /**
    * The nodes' CPU time per operation, which is largely independent of other load on the machine.

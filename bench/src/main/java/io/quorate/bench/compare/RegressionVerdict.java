@@ -6,7 +6,10 @@ import java.util.List;
 
 /** The result of comparing HEAD with the baseline commit on one benchmark case. */
 sealed interface RegressionVerdict {
-  /** No metric is worse by more than the regression threshold. */
+  /**
+   * HEAD is not worse than the baseline commit by more than the regression threshold on any
+   * metric.
+   */
   record Passed() implements RegressionVerdict {}
 
   /**

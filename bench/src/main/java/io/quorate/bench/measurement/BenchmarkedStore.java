@@ -6,7 +6,7 @@ import java.util.List;
 
 /** A store to benchmark. Closing it stops only the processes that it started. Not thread-safe. */
 public interface BenchmarkedStore extends AutoCloseable {
-  /** Returns the name used in options and reports. */
+  /** Returns the store's name, as used in command-line options and reports. */
   String name();
 
   /**

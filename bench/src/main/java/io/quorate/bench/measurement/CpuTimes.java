@@ -32,7 +32,10 @@ record CpuTimes(long servers, long client, long idleStore, long machine) {
         machine - before.machine);
   }
 
-  /** Returns the CPU time of kernel threads, interrupts and unrelated processes. */
+  /**
+   * Returns the CPU time that neither the stores nor the load generator used, that is, the time of
+   * kernel threads, interrupts and unrelated processes.
+   */
   long rest() {
     return machine - servers - client - idleStore;
   }

@@ -24,7 +24,9 @@ public enum JitCompilers {
           List.of(
               "-XX:TieredStopAtLevel=4",
               "-XX:ReservedCodeCacheSize=128m",
-              "-XX:Tier3LoadFeedback=5", // the JVM default; lower values favor startup
+              // Restore the JVM's default, because the lower value that `quorate up` uses favors
+              // fast startup.
+              "-XX:Tier3LoadFeedback=5",
               // Use the same options as in deploy/. Compact headers shrink objects, and the
               // inlining limits cut JIT work by a third without slowing the code.
               "-XX:+UseCompactObjectHeaders",

@@ -53,7 +53,8 @@ public final class StandardLoad implements LoadDriver {
                 new SendSchedule.Closed(row.callers()),
                 clients.targets(),
                 new LoadRun.Times(SETTLE_SECONDS, seconds, TIMEOUT))
-            .run(new CountDownLatch(1), window); // never signaled; Ctrl-C exits the JVM
+            // The interruption latch is never released, because Ctrl-C simply exits the JVM.
+            .run(new CountDownLatch(1), window);
     if (report.partial() || report.operations() == 0) {
       throw new IllegalStateException(
           "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));

@@ -32,7 +32,8 @@ final class PreloadedEngine implements AutoCloseable {
   private final long sessionId;
   private final PeriodicTask flusher;
   private long index;
-  private long lastFlushNanos = System.nanoTime(); // confined to the flusher thread
+  // Only the flusher thread accesses this timestamp, so it needs no synchronization.
+  private long lastFlushNanos = System.nanoTime();
 
   PreloadedEngine(PutGenerator puts) {
     sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();

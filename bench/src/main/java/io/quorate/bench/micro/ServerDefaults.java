@@ -4,7 +4,10 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.store.StoreOptions;
 import java.util.Map;
 
-/** The default configuration of a server. */
+/**
+ * Provides the server's default settings to the microbenchmarks, so that they measure components
+ * as configured in production.
+ */
 public final class ServerDefaults {
   static final NodeConfig CONFIG =
       NodeConfig.load(

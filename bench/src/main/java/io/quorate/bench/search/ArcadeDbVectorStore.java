@@ -58,7 +58,8 @@ final class ArcadeDbVectorStore implements VectorStore {
             "-Darcadedb.server.rootPath=" + directory,
             "-Darcadedb.server.rootPassword=" + PASSWORD,
             "-Darcadedb.server.mode=production",
-            "-Darcadedb.network.socketTimeout=3600000", // ms; index creation is slow
+            // Raise the socket timeout to one hour, because creating the vector index is slow.
+            "-Darcadedb.network.socketTimeout=3600000",
             "-Darcadedb.vectorIndex.graphBuildCacheSize=1000000",
             "-Darcadedb.server.httpIncomingHost=127.0.0.1",
             "-Darcadedb.server.httpIncomingPort=" + PORT,
@@ -138,7 +139,9 @@ final class ArcadeDbVectorStore implements VectorStore {
       }
       call("batch/b", lines.toString(), "application/x-ndjson");
     }
-    index("Loaded"); // build the index last, or the first search would wait for it
+    // Build the vector index after loading. Otherwise, the first search would have to wait for
+    // the index to be built.
+    index("Loaded");
   }
 
   /**
@@ -187,7 +190,8 @@ final class ArcadeDbVectorStore implements VectorStore {
   @Override
   public void insert(int number, float[] vector) throws Exception {
     var isDone = false;
-    while (!isDone) { // ArcadeDB rejects one of two concurrent inserts; retry it
+    // Retry on conflicts, because ArcadeDB rejects one of any two concurrent inserts.
+    while (!isDone) {
       try {
         command("INSERT INTO Inserted SET id = :id, v = :v", Map.of("id", number, "v", vector));
         isDone = true;

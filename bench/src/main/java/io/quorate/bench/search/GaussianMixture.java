@@ -40,7 +40,8 @@ final class GaussianMixture {
   List<float[]> next(int count) {
     var vectors = new ArrayList<float[]>();
     for (var i = 0; i < count; i++) {
-      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1; // Zipf distribution
+      // Pick the cluster from a Zipf distribution, so that the clusters differ greatly in size.
+      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1;
       var vector = draw(NOISE);
       add(vector, centers[cluster], 1);
       for (var direction : directions[cluster]) {

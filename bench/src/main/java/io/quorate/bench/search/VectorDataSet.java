@@ -17,7 +17,7 @@ import org.apache.lucene.util.VectorUtil;
  * vectors.
  */
 final class VectorDataSet {
-  /** The number of results per search. */
+  /** The number of nearest neighbors that each search returns. */
   static final int K = 10;
 
   private static final long SEED = 1;
@@ -44,7 +44,9 @@ final class VectorDataSet {
     this.vectors = all.subList(0, all.size() - QUERIES);
     this.queries = all.subList(vectors.size(), all.size());
     var best = Stream.generate(PriorityQueue<Float>::new).limit(QUERIES).toList();
-    for (var vector : vectors) { // this loop order keeps the queries in the CPU cache
+    // Iterate over the stored vectors in the outer loop, so that the much smaller set of queries
+    // stays in the CPU cache.
+    for (var vector : vectors) {
       for (var i = 0; i < QUERIES; i++) {
         var score = VectorUtil.dotProduct(vector, queries.get(i));
         var scores = best.get(i);

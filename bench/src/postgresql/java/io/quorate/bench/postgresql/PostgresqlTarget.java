@@ -83,7 +83,7 @@ final class PostgresqlTarget implements LoadTarget, AutoCloseable {
     try {
       connection.close();
     } catch (SQLException e) {
-      // The server has exited, so the connection is already closed.
+      // Ignore the failure. The server has exited, so the connection is already closed.
     }
   }
 }

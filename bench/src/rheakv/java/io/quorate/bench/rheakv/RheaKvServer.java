@@ -44,7 +44,8 @@ public final class RheaKvServer {
             .withPlacementDriverOptions(
                 PlacementDriverOptionsConfigured.newConfigured().withFake(true).config())
             .config();
-    if (!new DefaultRheaKVStore().init(options)) System.exit(1); // init has logged the reason
+    // If startup fails, exit without a message, because RheaKV has already logged the reason.
+    if (!new DefaultRheaKVStore().init(options)) System.exit(1);
     new CountDownLatch(1).await();
   }
 }

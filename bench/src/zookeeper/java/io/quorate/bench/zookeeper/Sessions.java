@@ -24,7 +24,7 @@ final class Sessions implements AutoCloseable {
   /** Opens a session that connects only to the given server. */
   ZooKeeper open(String address) throws IOException, InterruptedException {
     var settings = new ZKClientConfig();
-    // The benchmark does not use authentication.
+    // Disable SASL, because the benchmark does not use authentication.
     settings.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
     var connected = new CountDownLatch(1);
     Watcher watcher =

@@ -74,7 +74,9 @@ public record CliRunner(Path directory, Map<String, String> environment) {
             "--sun-misc-unsafe-memory-access=allow",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:-UsePerfData", // avoids JVM warnings on stdout
+            // Disable the JVM's performance counter file, which can cause warnings on standard
+            // output.
+            "-XX:-UsePerfData",
             "-jar",
             ServerJar.locate().toString()));
     command.addAll(List.of(args));

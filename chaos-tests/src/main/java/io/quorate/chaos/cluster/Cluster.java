@@ -134,7 +134,10 @@ public final class Cluster implements AutoCloseable {
     return nodes.stream().filter(node -> node != leader).toList();
   }
 
-  /** Returns the nodes that are up, excluding witnesses. */
+  /**
+   * Returns the nodes that are up, excluding witnesses (members that vote but store no keys or
+   * documents).
+   */
   public List<ClusterNode> dataNodes() {
     var status = status();
     return nodes.stream()
@@ -246,8 +249,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Checks the invariants that must hold after every test: all nodes have equal state digests, no
-   * node logged an unexpected error, and no node leaked threads or read snapshots.
+   * Checks the invariants that must hold after every test: all nodes have identical data (compared
+   * by hash), no node logged an unexpected error, and no node leaked threads or read snapshots.
    */
   public void check() {
     awaitAllServing();

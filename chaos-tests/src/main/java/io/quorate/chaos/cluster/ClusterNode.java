@@ -30,7 +30,7 @@ public final class ClusterNode {
   private volatile ServerProgram program;
   private volatile SingleNodeClient direct;
 
-  /** The text that marks the end of a JVM thread dump. */
+  /** The text that marks the end of a JVM thread dump in the node's log. */
   private static final String END_OF_DUMP = "JNI global refs";
 
   private volatile @Nullable ServerProcess process;

@@ -33,7 +33,8 @@ final class DiskFiller {
         // Keep writing until the disk is full.
       }
     } catch (IOException e) {
-      // The disk has no room for another block of this size.
+      // This failure is expected. It means that the disk has no room for another block of this
+      // size.
     }
   }
 

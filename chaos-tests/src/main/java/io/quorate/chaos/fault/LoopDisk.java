@@ -52,7 +52,7 @@ public final class LoopDisk implements AutoCloseable {
     Shell.script(type.program + " " + type.options + " '" + image + "'");
     var disk = new LoopDisk(image, directory);
     disk.mount();
-    // The server requires an empty data directory.
+    // Remove lost+found, because a new node requires an empty data directory.
     Shell.script("rm -df '" + directory.resolve("lost+found") + "'");
     return disk;
   }
@@ -111,7 +111,8 @@ public final class LoopDisk implements AutoCloseable {
 
   private void release(CgroupLimit limit) {
     try (limit) {
-      limit.set(WRITE_LIMIT_FILE, device() + " 0"); // unblocks throttled writes
+      // Lift the limit (a rate of 0 means unlimited), so that throttled writes can complete.
+      limit.set(WRITE_LIMIT_FILE, device() + " 0");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

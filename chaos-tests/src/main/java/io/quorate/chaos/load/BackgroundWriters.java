@@ -121,7 +121,9 @@ public final class BackgroundWriters implements AutoCloseable {
    */
   public void verify(Cluster cluster) {
     var audit = ledger.audit("a linearizable scan");
-    var reader = cluster.client().kv(); // the load may have run on another cluster
+    // Read through the given cluster's client, because the writers may have written to another
+    // cluster.
+    var reader = cluster.client().kv();
     try (var cursor =
         reader.withTimeout(SCAN_TIMEOUT).scan(ScanOptions.prefix(Bytes.utf8(prefix)))) {
       cursor.forEach(pair -> audit.accept(pair.keyString(), pair.valueString()));

@@ -35,7 +35,7 @@ public final class FirstWriteTimer {
         var end = acknowledged.get(INTERVAL_MS, TimeUnit.MILLISECONDS);
         return Duration.ofNanos(end - start);
       } catch (TimeoutException notYet) {
-        // No acknowledgment yet; start the next write.
+        // No write has been acknowledged yet, so the loop starts another one.
       } catch (ExecutionException e) {
         throw new AssertionError(e.getCause());
       } catch (InterruptedException e) {

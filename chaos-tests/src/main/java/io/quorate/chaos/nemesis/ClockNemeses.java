@@ -4,7 +4,7 @@ import io.quorate.chaos.nemesis.Nemesis.Healer;
 import java.time.Duration;
 import java.util.List;
 
-/** Nemeses that skew the wall clocks of nodes. */
+/** Nemeses (fault injectors) that skew the wall clocks of nodes. */
 final class ClockNemeses {
   private static final int MAX_SKEW_MINUTES = 10;
 

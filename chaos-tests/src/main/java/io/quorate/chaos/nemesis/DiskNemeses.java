@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Nemeses that inject disk faults. Each node runs on its own loop disk. */
+/**
+ * Nemeses (fault injectors) that fill, stall or throttle disks, or cut their power. Each node
+ * stores its data on its own loop device.
+ */
 final class DiskNemeses {
   /**
    * The patterns of the errors that Quorate and Apache Ratis log when a node cannot write to its

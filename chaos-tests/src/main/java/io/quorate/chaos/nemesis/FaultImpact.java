@@ -9,18 +9,23 @@ package io.quorate.chaos.nemesis;
  *     two of five nodes
  */
 public record FaultImpact(int unavailable, int losingData, boolean minority) {
-  /** One node is temporarily unavailable and keeps its data. */
+  /** The impact of a fault that makes one node temporarily unavailable without losing its data. */
   public static final FaultImpact ONE = new FaultImpact(1, 0, false);
 
-  /** As many nodes are unavailable as the cluster can tolerate: one of three, or two of five. */
+  /**
+   * The impact of a fault that makes as many nodes unavailable as the cluster can tolerate: one of
+   * three, or two of five.
+   */
   public static final FaultImpact MINORITY = new FaultImpact(0, 0, true);
 
-  /** No node is unavailable for longer than a leader election takes. */
+  /**
+   * The impact of a fault that makes no node unavailable for longer than a leader election takes.
+   */
   public static final FaultImpact NONE = new FaultImpact(0, 0, false);
 
   public static final FaultImpact ALL = new FaultImpact(Short.MAX_VALUE, 0, false);
 
-  /** One node is unavailable and loses its data. */
+  /** The impact of a fault that makes one node unavailable and destroys its data. */
   public static final FaultImpact ONE_WITH_DATA_LOSS = new FaultImpact(1, 1, false);
 
   public FaultImpact plus(FaultImpact other) {

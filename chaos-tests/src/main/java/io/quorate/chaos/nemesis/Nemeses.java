@@ -3,7 +3,9 @@ package io.quorate.chaos.nemesis;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The registry of all nemeses. */
+/**
+ * The registry of all nemeses (the kinds of faults that a test can inject and heal, as in Jepsen).
+ */
 public final class Nemeses {
   private static final List<Nemesis> ALL =
       Stream.of(

@@ -123,7 +123,8 @@ final class ProcessNemeses {
   private static Healer starveLeader(NemesisContext context) throws Exception {
     var victim = context.reserveLeader();
     try (var group = new CgroupLimit("cpu")) {
-      group.limit(victim.pid(), "cpu.cfs_quota_us", "5000"); // microseconds per 100 ms
+      // Allow 5,000 microseconds of CPU time in each 100 ms scheduling period.
+      group.limit(victim.pid(), "cpu.cfs_quota_us", "5000");
       Thread.sleep(STARVATION_DURATION);
     }
     return () -> context.release(victim);

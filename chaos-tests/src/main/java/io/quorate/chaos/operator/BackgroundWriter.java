@@ -127,7 +127,8 @@ final class BackgroundWriter implements AutoCloseable {
    * cluster than before.
    */
   void awaitProgress() {
-    var before = acknowledgedCount() + 1; // one write may already be in flight
+    // Skip one acknowledgment, because it may belong to a write that started before this call.
+    var before = acknowledgedCount() + 1;
     Await.until(
         name + " completes a write or receives a wrong-cluster error",
         OperatedCluster.TIMEOUT,

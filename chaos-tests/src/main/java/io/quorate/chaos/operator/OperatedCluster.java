@@ -59,7 +59,10 @@ final class OperatedCluster {
     return cluster.nodes().subList(0, members);
   }
 
-  /** Returns a node that is not a member of any cluster. */
+  /**
+   * Returns the spare node, which is not a member and which the simulated operator can try to add
+   * to the cluster.
+   */
   ClusterNode spare() {
     return cluster.nodes().getLast();
   }
@@ -133,7 +136,10 @@ final class OperatedCluster {
     return keys;
   }
 
-  /** Recreates the client after members have changed addresses. */
+  /**
+   * Replaces the test's client for this cluster, so that it uses the members' new addresses after
+   * they have moved.
+   */
   void recreateClient() {
     cluster = cluster.recreateClient();
   }

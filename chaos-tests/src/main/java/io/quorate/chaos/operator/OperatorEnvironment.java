@@ -55,7 +55,7 @@ final class OperatorEnvironment {
     connect(east().endpoints());
   }
 
-  /** Returns the larger of the two clusters. */
+  /** Returns the larger of the two clusters that the simulated operator manages. */
   OperatedCluster east() {
     return deployments.getFirst();
   }

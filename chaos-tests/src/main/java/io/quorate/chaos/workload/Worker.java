@@ -1,6 +1,9 @@
 package io.quorate.chaos.workload;
 
-/** A single-threaded client process of a {@link Workload}. */
+/**
+ * One client of a test {@link Workload}. A worker runs on its own thread and performs one
+ * operation at a time.
+ */
 @FunctionalInterface
 public interface Worker {
   /**

@@ -72,8 +72,7 @@ final class InJvmConsensus implements Consensus {
   @Override
   public void onLeadershipChange(Runnable listener) {
     // The listener is never called. LeaderReadIndex does not need it, because it checks whether
-    // this
-    // server is the leader before each round of heartbeats.
+    // this server is the leader before each round of heartbeats.
   }
 
   @Override

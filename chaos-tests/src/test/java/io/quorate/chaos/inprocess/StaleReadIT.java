@@ -115,10 +115,9 @@ class StaleReadIT {
     return written;
   }
 
-  // Keeps reading from the old leader, with both Ratis' built-in read and Quorate's
-  // LeaderReadIndex,
-  // until the new leader acknowledges the write. These reads may return either the old or the new
-  // value.
+  // Keeps reading from the old leader until the new leader acknowledges the write, using both
+  // Ratis' built-in read and Quorate's LeaderReadIndex. These reads may return either the old or
+  // the new value.
   private static void readDuringFailover(
       RecordedRegister register, InJvmServer old, ReadIndexReader reader, Future<String> written)
       throws Exception {
@@ -128,7 +127,7 @@ class StaleReadIT {
       var _ = register.readIndexRead(reader);
       register.ratisRead(old, SHORT_TIMEOUT);
     }
-    // Rethrows any failure of the write.
+    // If the background write has failed, this call throws and fails the test.
     written.get();
   }
 }

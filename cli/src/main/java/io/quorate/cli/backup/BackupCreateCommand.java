@@ -102,7 +102,8 @@ final class BackupCreateCommand extends ClientCommand {
     var previousNode = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
         .filter(node -> node.reachable() && node.state() == NodeStatus.State.RUNNING)
-        .filter(node -> node.role() != NodeStatus.Role.WITNESS) // a witness stores no data
+        // Skip witnesses, because they store no keys or documents to back up.
+        .filter(node -> node.role() != NodeStatus.Role.WITNESS)
         .min(
             Comparator.comparing((NodeStatus node) -> status.isLeader(node.name()))
                 .thenComparing(node -> !node.progress().servesReads())

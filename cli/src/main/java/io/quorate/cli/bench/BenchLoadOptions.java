@@ -113,7 +113,8 @@ final class BenchLoadOptions {
             new LoadRun.Times(warmUp, seconds, timeout),
             keep,
             endpoints);
-    var _ = config.parameters(); // validates the workload's options
+    // Build the parameters now, so that invalid read or write options fail before the run starts.
+    var _ = config.parameters();
     return config;
   }
 

@@ -65,7 +65,8 @@ final class ShutdownHandler implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The hook is already running and will now halt the process.
+      // The JVM is already shutting down, so the hook cannot be removed. The hook will halt the
+      // process.
     }
   }
 }

@@ -50,7 +50,8 @@ public final class StatusCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
     if (!watch) return show(client);
-    while (!terminal().out().checkError()) { // until interrupted or stdout is closed
+    // Refresh the status until the user interrupts the command or stdout is closed.
+    while (!terminal().out().checkError()) {
       watchOnce(client);
       Thread.sleep(interval);
     }

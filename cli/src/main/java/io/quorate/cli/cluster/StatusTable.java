@@ -158,7 +158,8 @@ final class StatusTable {
   }
 
   private static String unreplicated(String leader, ClusterStatus.Unreplicated risk) {
-    if (risk.operations() == 0) { // no replica has reported its progress to this leader
+    // A count of 0 means that no replica has reported its progress to this leader.
+    if (risk.operations() == 0) {
       return "at risk: no other node has confirmed that it stores the latest writes of %s%n"
           .formatted(leader);
     }

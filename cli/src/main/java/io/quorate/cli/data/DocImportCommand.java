@@ -187,7 +187,9 @@ final class DocImportCommand extends ClientCommand {
       }
       finish(batch, target, progress);
     } catch (CommandFailure e) {
-      if (!failed) finish(batch, target, progress); // flush the documents before the bad one
+      // Write the documents that precede the invalid one, so that the import can resume from
+      // there.
+      if (!failed) finish(batch, target, progress);
       if (collectionDropped) throw e;
       throw e.withContext(
           "",

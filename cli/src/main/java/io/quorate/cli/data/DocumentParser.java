@@ -28,7 +28,8 @@ final class DocumentParser {
 
   private static Map<String, ?> object(String label, @Nullable Object json) {
     if (json instanceof Map<?, ?> map) {
-      @SuppressWarnings("unchecked") // JSON field names are always strings
+      // The cast is safe because JSON field names are always strings.
+      @SuppressWarnings("unchecked")
       var fields = (Map<String, ?>) map;
       return fields;
     }

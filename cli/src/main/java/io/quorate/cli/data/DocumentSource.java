@@ -119,7 +119,7 @@ interface DocumentSource extends Closeable {
 
     Lines(String name, InputStream in) {
       this.name = name;
-      // An explicit decoder reports invalid UTF-8 instead of replacing it.
+      // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
       lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
     }
 
@@ -150,7 +150,8 @@ interface DocumentSource extends Closeable {
           if (!line.isBlank()) return line;
         }
         return null;
-      } catch (CharacterCodingException e) { // The reader decodes ahead of the current line.
+      } catch (CharacterCodingException e) {
+        // The reader decodes ahead, so the invalid bytes may be on a later line.
         throw malformed(name, number + 1, "this line or a later one is not UTF-8; " + FORMATS);
       }
     }

@@ -43,7 +43,7 @@ final class ImportJournal {
         return new Checkpoint(pairs, checksum);
       }
     } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
-      // An invalid file is reported by the exception below.
+      // The progress file is invalid. Fall through to the exception below, which reports this.
     }
     throw CommandFailure.failed(
         file.get() + " is not a valid import progress file; use --restart to start over");

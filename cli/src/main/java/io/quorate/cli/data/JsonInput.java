@@ -32,7 +32,8 @@ final class JsonInput implements AutoCloseable {
   record Position(int line, int column) {
     static Position of(JsonLocation location) {
       return new Position(
-          location.getLineNr(), Math.max(1, location.getColumnNr())); // column is 0 for empty input
+          // Use at least column 1, because the JSON parser reports column 0 for empty input.
+          location.getLineNr(), Math.max(1, location.getColumnNr()));
     }
   }
 
@@ -110,7 +111,8 @@ final class JsonInput implements AutoCloseable {
       var number = parser.getLongValue();
       if (number >= 0) return number;
     } catch (JsonProcessingException e) {
-      // The number does not fit in 64 bits; reported below.
+      // The number does not fit in 64 bits. Fall through to the error below, which states the
+      // valid range.
     }
     throw error("expected a number from 0 to 2^63-1, found " + parser.getText());
   }

@@ -32,7 +32,7 @@ record KeyValueFileReader(Path file, LineFormat format) implements KeyValueSourc
     Lines(String name, InputStream in, LineFormat format) {
       this.name = name;
       this.format = format;
-      // An explicit decoder, unlike a charset, reports invalid UTF-8 instead of replacing it.
+      // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
       reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
     }
 

@@ -231,7 +231,9 @@ final class ParquetDocumentReader implements DocumentSource {
   private boolean hasMore() {
     try {
       return rows.nextBatch();
-    } catch (RuntimeException e) { // a corrupt file can cause any exception
+    } catch (RuntimeException e) {
+      // Catch every runtime exception, because a corrupt file can make the Parquet library throw
+      // any of them.
       throw invalid("cannot be read after row %d: %s".formatted(number, e.getMessage()));
     }
   }
@@ -346,7 +348,8 @@ final class ParquetDocumentReader implements DocumentSource {
 
     @Nullable Object value(int row) {
       if (schema.maxRepetitionLevel() == 0) return scalar(row);
-      var layer = reader.getLayerCount() - 1; // The list may be inside a struct.
+      // Use the innermost nesting level, because the list may be inside a struct.
+      var layer = reader.getLayerCount() - 1;
       for (var i = 0; i <= layer; i++) {
         if (reader.getLayerValidity(i).isNull(row)) return null;
       }

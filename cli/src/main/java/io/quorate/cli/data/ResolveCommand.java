@@ -9,7 +9,10 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code quorate resolve}. */
+/**
+ * Implements {@code quorate resolve}, which determines whether a write with an unknown outcome was
+ * applied.
+ */
 @Command(
     name = "resolve",
     description = {

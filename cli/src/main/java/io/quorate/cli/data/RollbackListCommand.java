@@ -9,7 +9,7 @@ import io.quorate.json.Json;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
 
-/** Implements {@code quorate rollback list}. */
+/** Implements {@code quorate rollback list}, which lists the saved sets of rolled-back writes. */
 @Command(
     name = "list",
     description = {

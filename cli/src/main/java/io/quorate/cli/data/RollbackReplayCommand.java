@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate rollback replay}. */
+/** Implements {@code quorate rollback replay}, which reapplies rolled-back writes. */
 @Command(
     name = "replay",
     description = {
@@ -82,9 +82,11 @@ final class RollbackReplayCommand extends RollbackSubcommand {
   private void replayAll(QuorateClient client, List<Rollback> rollbacks) {
     var epochs = new HashSet<String>();
     for (var rollback : rollbacks) {
-      if (hasNoRecords(rollback)) continue; // do not mark an empty rollback as replayed
+      // Skip a rollback that has no records, so that it is not marked as replayed.
+      if (hasNoRecords(rollback)) continue;
       try {
-        var records = new AtomicLong(); // excludes records superseded on another node
+        // Count the records by listing them, which excludes those superseded on another node.
+        var records = new AtomicLong();
         client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
         var notReplayed =
             allowUnverified
@@ -119,7 +121,8 @@ final class RollbackReplayCommand extends RollbackSubcommand {
           "no lost write was found for %s; `quorate rollback show NAME` lists the keys and documents of a rollback"
               .formatted(String.join(", ", wanted)));
     }
-    for (var record : found) { // write only once all requested records are found
+    // Write only after all requested records are found, so that a mistyped key changes nothing.
+    for (var record : found) {
       try {
         client.replication().replay(record);
         written++;

@@ -7,7 +7,10 @@ import io.quorate.harness.text.Table;
 import java.util.ArrayList;
 import picocli.CommandLine.Command;
 
-/** Implements {@code quorate rollback show}. */
+/**
+ * Implements {@code quorate rollback show}, which lists the keys and documents in a set of
+ * rolled-back writes.
+ */
 @Command(
     name = "show",
     description = {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate scrub}. */
+/** Implements {@code quorate scrub}, which checks that the nodes store identical data. */
 @Command(
     name = "scrub",
     description = {

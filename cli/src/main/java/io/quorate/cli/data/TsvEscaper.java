@@ -89,7 +89,8 @@ final class TsvEscaper {
       try {
         return HexFormat.fromHexDigits(cell, index + 2, index + 4);
       } catch (NumberFormatException e) {
-        // Invalid digits are reported by the exception below.
+        // The escape sequence has invalid digits. Fall through to the exception below, which
+        // reports this.
       }
     }
     throw new IllegalArgumentException("\\x needs two hexadecimal digits");

@@ -31,7 +31,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code quorate drill run}, which runs one drill and prints its report. */
+/**
+ * Implements {@code quorate drill run}, which runs one drill (a fault-injection test) and prints
+ * its report.
+ */
 @Command(
     name = "run",
     description = {

@@ -1,4 +1,7 @@
-/** The {@code quorate drill} commands, which run the drills of {@link io.quorate.harness.drill}. */
+/**
+ * The {@code quorate drill} commands, which run the fault-injection tests in {@link
+ * io.quorate.harness.drill}.
+ */
 @NullMarked
 package io.quorate.cli.drill;
 

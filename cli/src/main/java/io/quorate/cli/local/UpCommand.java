@@ -225,7 +225,8 @@ public final class UpCommand extends Subcommand {
   private void requireQuorum(int requested, int replicas) {
     var quorum = settings.getOrDefault("replication.sync_quorum", "1");
     if ("sync".equals(settings.get(ClusterFile.MODE))
-        && quorum.matches("[0-9]{1,2}") // other values fail config validation
+        // Skip values that are not small integers, because configuration validation rejects them.
+        && quorum.matches("[0-9]{1,2}")
         && Integer.parseInt(quorum) > replicas) {
       throw usage(
           "replication.sync_quorum %s requires %s data replicas in addition to the leader, but the cluster would have %d%s; lower it, or use --nodes %d"

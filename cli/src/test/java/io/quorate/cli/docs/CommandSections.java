@@ -119,7 +119,8 @@ public final class CommandSections {
 
   private static Stream<CommandSpec> subcommands(CommandSpec parent) {
     return parent.subcommands().values().stream()
-        .distinct() // an alias maps to the same command
+        // Remove duplicates, because picocli lists a command again for each of its aliases.
+        .distinct()
         .map(CommandLine::getCommandSpec)
         .filter(command -> !command.usageMessage().hidden());
   }

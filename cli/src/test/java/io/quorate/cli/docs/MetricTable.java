@@ -48,7 +48,8 @@ public final class MetricTable {
   public static String generate() {
     var rows = new ArrayList<List<String>>();
     for (var family : FAMILY.matcher(scrape()).results().toList()) {
-      if (family.group(1).endsWith("_max")) continue; // accompanies every histogram
+      // Skip the _max series, because every histogram has one.
+      if (family.group(1).endsWith("_max")) continue;
       var labels =
           LABEL
               .matcher(family.group(4))

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the commands that manage local node processes. A shell process stands in for the node; the
  * commands recognize it because its command line contains the node's configuration file.
  */
-@Tag("integration") // needs Linux
+// These tests run only on Linux.
+@Tag("integration")
 class LocalProcessTest {
   @TempDir private Path directory;
   private Process process;
@@ -45,7 +46,9 @@ class LocalProcessTest {
     var node = file.nodes().getFirst();
     Files.createDirectories(node.directory());
     var started = new ProcessBuilder("/bin/sh", "-c", script, node.config().toString()).start();
-    started.inputReader().readLine(); // wait until the trap is installed
+    // Wait for the script's first line of output, which it prints after installing its signal
+    // trap.
+    started.inputReader().readLine();
     file.with(node.running(started.pid(), 0)).save();
     return started;
   }

@@ -77,7 +77,9 @@ class ReplicationPromoteCommandTest {
       assertUnchanged(1, List.of(outsider));
       assertExit(ExitCode.REFUSED, "n1 is already the primary", promote(n2, "n1"));
       if (Files.getFileStore(directory).getUsableSpace()
-          < 1L << 40) { // the free-space setting allows at most 1 TiB
+          < 1L << 40) {
+        // The minimum free space can be set to at most 1 TiB, so a disk with more free space
+        // cannot be made to appear full.
         assertExit(
             ExitCode.REFUSED, "n3 cannot be the primary: its disk is full", promote(n1, "n3"));
       }
@@ -90,7 +92,8 @@ class ReplicationPromoteCommandTest {
       assertUnchanged(1, members);
 
       var gate = blockAppends(n2, client, 110);
-      var first = // blocks until n2 catches up
+      // Run the promotion in the background, because it blocks until n2 catches up.
+      var first =
           CompletableFuture.supplyAsync(
               () -> promote(n1, "n2"), Thread.ofPlatform().daemon()::start);
       await().atMost(TIMEOUT).until(() -> inspect(n1).getPromoting());

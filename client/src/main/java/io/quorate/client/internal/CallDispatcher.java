@@ -116,8 +116,8 @@ final class CallDispatcher implements Connection.Events {
   }
 
   /**
-   * Fails the scope's current call with {@link io.quorate.client.CancelledException}. May be called
-   * from any thread.
+   * Fails the request in progress for an API call with {@link
+   * io.quorate.client.CancelledException}. May be called from any thread.
    */
   void cancel(CallScope scope) {
     var unused =
@@ -252,8 +252,6 @@ final class CallDispatcher implements Connection.Events {
     }
   }
 
-  // ---- timer
-
   private void scheduleCheck(Call call) {
     if (call.done) {
       return;
@@ -328,8 +326,6 @@ final class CallDispatcher implements Connection.Events {
     }
   }
 
-  // ---- connection events
-
   @Override
   public void onUp(Connection connection) {
     members.onConnected(connection);
@@ -399,8 +395,6 @@ final class CallDispatcher implements Connection.Events {
       }
     }
   }
-
-  // ---- errors
 
   private void onError(Call call, CallAttempt attempt, Error error, boolean replicated) {
     call.addHistory(attempt.connection.node() + ": " + ErrorMapper.text(error));
@@ -475,8 +469,6 @@ final class CallDispatcher implements Connection.Events {
       finish(call, CallFailure.withoutSession(call, cause));
     }
   }
-
-  // ---- completion
 
   /** Fails a call that was never sent. */
   void fail(Call call, QuorateException cause) {

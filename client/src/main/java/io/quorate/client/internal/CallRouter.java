@@ -51,7 +51,9 @@ final class CallRouter {
         && leader != null
         && leader.isHealthy()
         && leader != last) {
-      return leader; // fast path for the common case
+      // Return the healthy leader at once, so that the common case does not build a candidate
+      // list.
+      return leader;
     }
     var candidates = members.candidates();
     Predicate<Endpoint> primary = node -> node == leader;

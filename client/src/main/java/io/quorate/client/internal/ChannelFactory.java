@@ -69,7 +69,8 @@ final class ChannelFactory {
   }
 
   private ManagedChannel build(String address, int connectMs) {
-    var path = address.replace("[", "%5B").replace("]", "%5D"); // escape IPv6 brackets
+    // Escape the brackets of an IPv6 address, because they are not valid in a URI path.
+    var path = address.replace("[", "%5B").replace("]", "%5D");
     return NettyChannelBuilder.forTarget("dns:///" + path)
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)

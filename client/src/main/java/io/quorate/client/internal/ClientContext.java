@@ -41,7 +41,10 @@ final class ClientContext {
   /** The number of open scans, which share one memory budget for their pages. */
   final AtomicInteger openScans = new AtomicInteger();
 
-  /** The lease renewers that are still running. */
+  /**
+   * The background lease renewers that are still running, so that closing the client can stop
+   * them.
+   */
   final Set<LeaseRenewer> renewers = ConcurrentHashMap.newKeySet();
 
   private final InFlightLimiter limiter;
@@ -157,7 +160,7 @@ final class ClientContext {
     }
   }
 
-  /** Starts a call, blocking only until the in-flight limiter admits it. */
+  /** Starts a call. Blocks only while the client is at its limit of in-flight calls. */
   <T> Pending<T> begin(
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
     var scope = new CallScope(timeout.toNanos());

@@ -31,7 +31,10 @@ final class ClientEventLoop {
       Executors.newSingleThreadExecutor(daemonThreads("quorate-client-callbacks"));
   private final Executor callbacks;
 
-  /** Creates the threads. If {@code callbacks} is null, callbacks run on a dedicated thread. */
+  /**
+   * Creates the client's threads. If {@code callbacks} is null, application callbacks run on a
+   * dedicated thread.
+   */
   ClientEventLoop(@Nullable Executor callbacks) {
     this.callbacks = callbacks == null ? defaultCallbacks : callbacks;
   }

@@ -118,7 +118,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     return node;
   }
 
-  /** Returns the epoch that the node last reported. */
+  /** Returns the cluster epoch that the node last reported. */
   long epoch() {
     return epoch;
   }

@@ -48,7 +48,8 @@ final class DeleteFilterValidator {
       case "$not" -> isAlways(!result, value);
       case "$in" -> !result && isEmptyList(value);
       case "$nin" -> result && isEmptyList(value);
-      default -> isAlways(result, value); // The key is a field name, so check its operators.
+      // The key is a field name, so check the operators that apply to that field.
+      default -> isAlways(result, value);
     };
   }
 

@@ -159,7 +159,8 @@ record DocumentCalls(KvCalls kv, String name) {
 
   /** Returns the precondition for replacing a document: it must still have the given version. */
   static Precondition hasVersion(long version) {
-    if (version < 1) { // On the wire, 0 means unconditional.
+    // Reject version 0, because the protocol would treat the write as unconditional.
+    if (version < 1) {
       throw new IllegalArgumentException(
           "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"
               .formatted(version));

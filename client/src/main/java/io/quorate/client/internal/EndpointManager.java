@@ -97,7 +97,10 @@ final class EndpointManager {
     return topology;
   }
 
-  /** Connects to the seeds. Only the first call has an effect. */
+  /**
+   * Connects to the seed addresses from the client's configuration. Only the first call has an
+   * effect.
+   */
   void start() {
     if (!started) {
       started = true;

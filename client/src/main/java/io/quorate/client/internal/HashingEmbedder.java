@@ -33,12 +33,14 @@ public final class HashingEmbedder implements Embedder {
   }
 
   private float[] vector(String text) {
-    Map<String, Integer> words = new TreeMap<>(); // sorted, since float sums depend on order
+    // Keep the words sorted, because a floating-point sum depends on the order of its terms.
+    Map<String, Integer> words = new TreeMap<>();
     for (var matcher = WORD.matcher(text.toLowerCase(Locale.ROOT)); matcher.find(); ) {
       words.merge(matcher.group(), 1, Integer::sum);
     }
     if (words.isEmpty()) {
-      words.put("", 1); // avoid the zero vector
+      // Add a placeholder word, so that a text without words does not produce the zero vector.
+      words.put("", 1);
     }
     var sum = new double[dimension];
     words.forEach(
@@ -67,7 +69,8 @@ public final class HashingEmbedder implements Embedder {
   }
 
   private void add(double[] sum, String feature, double weight) {
-    var hash = 0xcbf29ce484222325L; // FNV-1a; String.hashCode is too weak
+    // Use the FNV-1a hash, because String.hashCode does not mix its bits well enough.
+    var hash = 0xcbf29ce484222325L;
     for (var i = 0; i < feature.length(); i++) {
       hash = (hash ^ feature.charAt(i)) * 0x100000001b3L;
     }

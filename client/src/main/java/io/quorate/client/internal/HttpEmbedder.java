@@ -145,7 +145,9 @@ public final class HttpEmbedder implements Embedder {
         var item = element.getAsJsonObject();
         vectors[item.get("index").getAsInt()] = numbers(item.getAsJsonArray("embedding"));
       }
-    } catch (RuntimeException e) { // Gson reports each unexpected shape with a different type.
+    } catch (RuntimeException e) {
+      // Catch every runtime exception, because Gson throws a different type for each kind of
+      // unexpected JSON structure.
       throw new IOException(
           "embedder " + endpoint + " returned an invalid response: " + shortened(body), e);
     }

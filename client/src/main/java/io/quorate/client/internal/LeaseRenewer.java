@@ -60,7 +60,8 @@ final class LeaseRenewer implements LeaseKeepAlive {
 
   private void begin() {
     renew();
-    // The remaining time of a lease may be unknown until its first renewal.
+    // The lease's remaining time may be unknown until its first renewal. In that case, check for
+    // expiry after the call timeout.
     scheduleExpiryCheck(
         lease.remaining().isZero() ? callOptions.timeout().toNanos() : remainingNanos());
   }
@@ -141,7 +142,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     try {
       var unused = new LeasesImpl(context, leases, revokeOptions).revoke(lease.id());
     } catch (NotFoundException e) {
-      // The lease has already expired or been revoked.
+      // The lease has already expired or been revoked, so there is nothing left to revoke.
     }
   }
 

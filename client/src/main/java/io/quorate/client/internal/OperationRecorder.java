@@ -216,7 +216,8 @@ final class OperationRecorder implements AutoCloseable {
     if (operation instanceof Op.Get get) {
       return new Step(invoke(OperationKind.READ, get.key(), null), null);
     }
-    return new Step(null, null); // document operations are not recorded
+    // Return an empty step, because the history records only key-value operations.
+    return new Step(null, null);
   }
 
   private void done(Step step, OpResult result, WriteInfo write) {

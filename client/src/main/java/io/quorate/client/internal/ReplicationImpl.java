@@ -117,7 +117,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
         .toList();
   }
 
-  /** Returns the rollbacks of all reachable nodes, newest first. */
+  /** Returns the sets of rolled-back writes that the reachable nodes have saved, newest first. */
   private List<RemoteRollbackFiles> listRollbacks() {
     var nodes = status().replicas().stream().map(NodeStatus::address);
     var addresses = Stream.concat(unary.addresses().stream(), nodes).distinct().toList();

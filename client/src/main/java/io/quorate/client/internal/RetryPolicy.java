@@ -34,7 +34,9 @@ final class RetryPolicy {
     };
   }
 
-  /** Credits the retry budget for a newly started call. */
+  /**
+   * Adds tokens to the retry budget, the token bucket that limits retries, when a new call starts.
+   */
   void onCall() {
     budget.onCall();
   }

@@ -75,7 +75,8 @@ final class ScanCursorImpl implements ScanCursor {
           fetch();
         }
         if (pairs.isEmpty() && failure != null) {
-          throw failure; // a failed scan must not appear complete
+          // Throw instead of returning false, so that a failed scan does not appear complete.
+          throw failure;
         }
         return !pairs.isEmpty();
       }

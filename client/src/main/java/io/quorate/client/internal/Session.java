@@ -18,8 +18,8 @@ import java.util.TreeSet;
  * passed the write, the server also rejects any delayed copy of it.
  */
 /**
- * Assigns the sequence numbers of one session and tracks their outcomes. Confined to the event
- * loop.
+ * Assigns sequence numbers to the writes of one client session, and tracks the outcomes of those
+ * writes. Confined to the event loop.
  */
 final class Session {
   static final int MAX_UNKNOWN = 1_024;
@@ -83,7 +83,8 @@ final class Session {
     if (!unknown.isEmpty()) {
       unknown.remove(sequence);
     }
-    if (sequence == watermark + 1) { // the common case: in order
+    // Writes usually complete in order, in which case the watermark can advance directly.
+    if (sequence == watermark + 1) {
       watermark = sequence;
       advance();
     } else if (sequence > watermark) {

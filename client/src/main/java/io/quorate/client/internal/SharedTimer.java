@@ -54,8 +54,8 @@ final class SharedTimer {
   }
 
   private void reschedule() {
-    // Clear the flag first, so that the task is not considered scheduled if the scheduling call
-    // throws.
+    // Clear the armed flag first, so that the task is not considered scheduled if the scheduling
+    // call throws.
     armed = false;
     if (timer != null) {
       timer.cancel(false);

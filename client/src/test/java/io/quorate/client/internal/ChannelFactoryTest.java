@@ -11,7 +11,10 @@ class ChannelFactoryTest {
   private static final int THREADS = 8;
   private static final int CHANNELS = 200;
 
-  /** Application threads open their own channels, for example to query one node's status. */
+  /**
+   * The factory must be thread-safe, because application threads open their own channels, for
+   * example to query one node's status.
+   */
   @Test
   void opensChannelsConcurrently() {
     var loop = new ClientEventLoop(null);

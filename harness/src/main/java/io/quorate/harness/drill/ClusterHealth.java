@@ -72,7 +72,10 @@ final class ClusterHealth {
     }
   }
 
-  /** Returns the reason why the node cannot be stopped safely now, or empty if it can. */
+  /**
+   * Returns the reason why stopping the node now would make the cluster unavailable, or empty if
+   * it can be stopped safely.
+   */
   private Optional<String> unsafeReason(String node) {
     try {
       var advice = admin.okToStop(node);

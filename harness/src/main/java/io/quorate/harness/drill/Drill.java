@@ -89,7 +89,7 @@ public enum Drill {
   private final boolean needsHost;
   private final String description;
 
-  @SuppressWarnings("ImmutableEnumChecker") // the lambdas are stateless
+  @SuppressWarnings("ImmutableEnumChecker") // The enum's lambdas are stateless.
   private final Function<DrillContext, List<Fault>> plan;
 
   Drill(boolean needsHost, String description, Function<DrillContext, List<Fault>> plan) {

@@ -151,7 +151,8 @@ final class DrillWorkload {
             Optional.of(client.kv().get(workerKey(number)).kv().map(kv -> kv.version()).orElse(0L));
       }
       var expected = version.get();
-      version = Optional.empty(); // the version is unknown if the put below fails
+      // Forget the key's version, so that the key is read again if the put below fails.
+      version = Optional.empty();
       var options = PutOptions.defaults().ifVersion(expected);
       version = Optional.of(client.kv().put(workerKey(number), value(), options).version());
     }
@@ -225,7 +226,8 @@ final class DrillWorkload {
       try {
         var _ = client.resolve(id);
       } catch (WriteLostException e) {
-        unknown.add(id); // the error reports a different, lost write; retry
+        // This error reports the loss of a different write, so query this write's outcome again.
+        unknown.add(id);
       } catch (SessionExpiredException e) {
         // A failover rolled back the creation of the client session, so the session's writes can
         // no longer be applied.

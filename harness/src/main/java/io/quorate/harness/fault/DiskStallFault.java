@@ -173,7 +173,7 @@ public final class DiskStallFault implements Fault {
     try {
       if (frozen != null) Shell.run("fsfreeze", "-u", frozen.toString());
     } catch (HarnessException e) {
-      // fsfreeze reports "Invalid argument" if the file system is not frozen.
+      // Ignore "Invalid argument", which fsfreeze reports if the file system is already unfrozen.
       if (!e.getMessage().contains("Invalid argument")) throw e;
     }
     if (watchdog != null) watchdog.release();

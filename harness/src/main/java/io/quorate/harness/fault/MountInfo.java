@@ -20,7 +20,8 @@ record MountInfo(Path point, String device, String type) {
     return parse(Files.readAllLines(Path.of("/proc/self/mountinfo")));
   }
 
-  // Example line: 36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw
+  // Parses the lines of /proc/self/mountinfo, which look like this:
+  // 36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw
   static List<MountInfo> parse(List<String> lines) {
     return lines.stream()
         .map(line -> line.split(" ", -1))

@@ -118,7 +118,8 @@ public final class PartitionFault implements Fault {
 
   @Override
   public void prepare() throws IOException {
-    deleteTable(); // a killed drill may have left its table behind
+    // Delete any nftables table that an earlier drill left behind when it was killed.
+    deleteTable();
     var root = ControlGroup.root().orElseThrow();
     var nodeCgroup = ControlGroup.create(root, groupName("one"));
     isolatedGroup = nodeCgroup;

@@ -4,7 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** Accumulates the results of several sampling intervals. Not thread-safe. */
+/**
+ * Accumulates the latencies and failure counts of a load test over several sampling intervals. Not
+ * thread-safe.
+ */
 final class IntervalTotals {
   private final OperationKindMap<Histogram> latencies =
       OperationKindMap.create(LoadRecorder::histogram);

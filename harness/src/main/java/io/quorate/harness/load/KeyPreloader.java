@@ -12,7 +12,7 @@ public final class KeyPreloader {
   private static final int MAX_IN_FLIGHT = 512;
   private static final int MAX_IN_FLIGHT_BYTES = 32 << 20;
 
-  /** The number of keys loaded and the time it took. */
+  /** The number of keys that were preloaded, and how many seconds that took. */
   public record Loaded(long keys, double seconds) {
     public double keysPerSecond() {
       return seconds > 0 ? keys / seconds : 0;

@@ -46,8 +46,8 @@ public final class LoadReport {
   }
 
   /**
-   * Returns whether the run stopped during the warm-up, in which case all figures describe the
-   * warm-up.
+   * Returns whether the load test stopped during its warm-up, in which case all figures describe
+   * the warm-up.
    */
   public boolean warmUpOnly() {
     return warmUpOnly;

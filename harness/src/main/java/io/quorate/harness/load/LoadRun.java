@@ -102,7 +102,8 @@ public final class LoadRun {
    */
   public LoadReport run(CountDownLatch interruption, Consumer<PerSecondSample> progress)
       throws InterruptedException {
-    var _ = recorder.interval(); // starts the first interval
+    // Discard anything recorded so far, so that the first sampling interval starts now.
+    var _ = recorder.interval();
     generator.start();
     var result = measure(clock.nanos(), interruption, progress);
     generator.stop();

@@ -32,7 +32,9 @@ final class RandomOperationSender {
         case GET -> target.get(key);
       };
     } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e); // throwing would silently stop the sender
+      // Report the exception through the future, because throwing it would silently stop the
+      // sender.
+      return CompletableFuture.failedFuture(e);
     }
   }
 }

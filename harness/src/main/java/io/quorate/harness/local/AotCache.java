@@ -54,7 +54,8 @@ public final class AotCache {
       var digest = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(file));
       return HexFormat.of().formatHex(digest);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK supports SHA-256
+      // This cannot happen, because every JDK supports SHA-256.
+      throw new IllegalStateException(e);
     }
   }
 
@@ -77,7 +78,8 @@ public final class AotCache {
               .waitFor()
           == 0;
     } catch (IOException e) {
-      return false; // sha256sum is missing, so nodes start without the cache
+      // The cache cannot be verified without sha256sum, so the nodes start without it.
+      return false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

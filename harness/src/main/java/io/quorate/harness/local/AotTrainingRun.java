@@ -31,9 +31,11 @@ public final class AotTrainingRun {
 
   private AotTrainingRun() {}
 
-  @SuppressWarnings("CatchAndPrintStackTrace") // printed in the build output
+  @SuppressWarnings("CatchAndPrintStackTrace") // Stack traces go to the build output.
   public static void main(String[] args) throws Exception {
-    RocksLibrary.extractNextToJar(); // saves each node from unpacking the library
+    // Extract RocksDB's native library once, so that nodes do not have to unpack it at every
+    // startup.
+    RocksLibrary.extractNextToJar();
     // The build passes the name of the AOT cache only when it records the cache with the JVM
     // options that nodes use. Only that cache is used later, so only that cache needs a checksum
     // file.
@@ -52,14 +54,17 @@ public final class AotTrainingRun {
     } catch (IOException nodesStillWriteThere) {
       nodesStillWriteThere.printStackTrace();
     }
-    System.exit(status); // also stops library threads and any nodes left by a failure
+    // Exit explicitly to stop library threads and any nodes that a failure has left running.
+    System.exit(status);
   }
 
   private static void run(Path directory) throws Exception {
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
     var cluster = ClusterFile.of(directory, NODES, 0, PortAllocator.blocks(NODES), settings);
     run(cluster, OPERATIONS, true);
-    run(cluster, 1, false); // also train a restart, the more common case
+    // Run again on the existing data, so that the AOT cache also covers a restart, which is more
+    // common than a first startup.
+    run(cluster, 1, false);
   }
 
   private static void run(ClusterFile cluster, int operations, boolean promotes) throws Exception {
@@ -125,7 +130,8 @@ public final class AotTrainingRun {
         }
       }
       calls.forEach(CompletableFuture::join);
-      if (promotes) { // records the classes that a promotion needs
+      if (promotes) {
+        // Promote a replica, so that the AOT cache includes the classes that a promotion needs.
         var replication = client.replication().withTimeout(TIMEOUT);
         replication.setAutoFailover(false);
         replication.promote();

@@ -37,7 +37,7 @@ public record ClusterFile(
    */
   static final String ALLOW_BOOTSTRAP = "membership.allow_bootstrap";
 
-  /** The distance between the base ports of consecutive nodes. */
+  /** The difference between the first port of one node and the first port of the next node. */
   private static final int PORT_STRIDE = 10;
 
   public ClusterFile {
@@ -202,7 +202,7 @@ public record ClusterFile(
     return value instanceof Long number ? number : 0;
   }
 
-  @SuppressWarnings("unchecked") // Json.parse only creates maps with string keys
+  @SuppressWarnings("unchecked") // Json.parse creates only string keys.
   private static Map<String, @Nullable Object> map(@Nullable Object value) {
     if (value instanceof Map<?, ?> map) return (Map<String, @Nullable Object>) map;
     throw new IllegalArgumentException("expected an object");

@@ -186,7 +186,9 @@ public final class LocalCluster {
 
   void start(List<LocalNode> nodes) throws IOException {
     for (var node : nodes) {
-      if (Files.notExists(node.config()) // the node's directory was deleted
+      // Regenerate the configuration file if the node's directory was deleted, or if the old
+      // file would let the node bootstrap a second cluster.
+      if (Files.notExists(node.config())
           || NodeConfigFile.wouldBootstrapSecondCluster(file, node)) {
         NodeConfigFile.write(file, node);
       }
@@ -294,9 +296,12 @@ public final class LocalCluster {
     for (var process : running.values()) {
       process.destroy();
       try {
-        NodeProcess.signal("CONT", process); // a paused process cannot handle SIGTERM
+        // Resume the process in case it is paused, because a paused process cannot handle
+        // SIGTERM.
+        NodeProcess.signal("CONT", process);
       } catch (HarnessException e) {
-        if (NodeProcess.exists(process)) throw e; // ignore a process that has just exited
+        // Ignore the failure if the process has already exited, because it then needs no signal.
+        if (NodeProcess.exists(process)) throw e;
       }
     }
     var outcomes = new LinkedHashMap<String, String>();

@@ -129,7 +129,8 @@ public final class NodeConfigFile {
         });
   }
 
-  // Every JSON string is also a valid YAML string.
+  // Formats a value as a YAML scalar. Strings are quoted as in JSON, because every JSON string is
+  // also valid YAML.
   private static String scalar(String value) {
     return PLAIN.matcher(value).matches() ? value : Json.text(value);
   }

@@ -65,11 +65,15 @@ public final class NodeJvmOptions {
           "-XX:SweeperThreshold=100",
           "-Xss512k",
           "-XX:+UseTransparentHugePages",
-          "-XX:+UseCompactObjectHeaders", // as in production; the AOT cache must match
+          // Use compact object headers, as production nodes do. The AOT cache must have been
+          // recorded with the same setting.
+          "-XX:+UseCompactObjectHeaders",
           "-XX:-OmitStackTraceInFastThrow",
           "-Djdk.reflect.useNativeAccessorOnly=true",
           "-Djava.locale.providers=SPI",
-          "-XX:+IgnoreUnrecognizedVMOptions", // a future JDK may drop some of these
+          // Ignore unknown options, because a future JDK may remove some of these tuning
+          // options.
+          "-XX:+IgnoreUnrecognizedVMOptions",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTReplayTraining",
           "-XX:ArchiveRelocationMode=0",

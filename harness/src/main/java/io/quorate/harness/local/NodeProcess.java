@@ -145,7 +145,8 @@ public final class NodeProcess {
           ? List.of()
           : List.of(new String(bytes, StandardCharsets.UTF_8).split("\0"));
     } catch (IOException e) {
-      return List.of(); // the process has exited or belongs to another user
+      // The command line is unreadable if the process has exited or belongs to another user.
+      return List.of();
     }
   }
 

@@ -57,7 +57,8 @@ public final class TcpConnections {
     try {
       return !of(process.pid(), table).isEmpty();
     } catch (IOException e) {
-      return false; // The process has exited or belongs to another user.
+      // A process's sockets cannot be listed if it has exited or belongs to another user.
+      return false;
     }
   }
 

@@ -69,8 +69,12 @@ class DrillMeasurementsTest {
   void firstWriteAfterALeaderFaultComesFromTheNewLeader() {
     var fault = leaderFaultAt(100);
     history
-        .ok(1, "n1", 50, 101) // acknowledged just before the old leader died
-        .ok("d/r1", "a", 1, "n2", 90, 340) // invoked earlier, acknowledged by the new leader
+        // The old leader acknowledges this write just before it dies, so the write does not
+        // count.
+        .ok(1, "n1", 50, 101)
+        // This write starts before the fault, but it counts because the new leader acknowledges
+        // it.
+        .ok("d/r1", "a", 1, "n2", 90, 340)
         .ok(2, "n2", 110, 350);
     assertEquals(Optional.of(240L), measure(fault).firstWrites().worstMs(List.of(fault)));
   }

@@ -42,7 +42,7 @@ class LinuxFilesTest {
   }
 
   @Test
-  @Tag("integration") // needs Linux
+  @Tag("integration") // This test requires Linux.
   void connectionsOfAProcessAreFound() throws Exception {
     var self = ProcessHandle.current().pid();
     try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -67,7 +67,7 @@ class LinuxFilesTest {
   }
 
   @Test
-  @Tag("integration") // needs Linux
+  @Tag("integration") // This test requires Linux.
   void watchdogRevertsTheFaultOnlyAfterTheWatchedProcessExits() throws Exception {
     var directory = Files.createTempDirectory("guard");
     var undone = directory.resolve("undone");

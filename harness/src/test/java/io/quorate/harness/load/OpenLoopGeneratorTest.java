@@ -43,7 +43,8 @@ class OpenLoopGeneratorTest {
   @Test
   void measuresLatencyFromTheScheduledTime() {
     var loop = begin(10, 1_000, target);
-    clock.advance(250); // the generator falls behind
+    // Advance the clock without sending, so that the generator falls behind its schedule.
+    clock.advance(250);
     loop.sendDue();
     clock.advance(50);
     while (target.outstanding() > 0) target.completeNext();

@@ -17,7 +17,8 @@ class AotCacheTest {
     "quorate.jar, false",
     "lib/quorate-server.jar, false",
     "quorate.aot.sha256, false",
-    "lib/other-1.0.jar, true", // third-party jars are not hashed
+    // Replacing a third-party jar keeps the cache usable, because those jars are not hashed.
+    "lib/other-1.0.jar, true",
   })
   void usesACacheOnlyWithTheJarsItWasBuiltFrom(
       String replaced, boolean used, @TempDir Path directory) throws IOException {

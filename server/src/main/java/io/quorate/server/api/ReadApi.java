@@ -36,7 +36,10 @@ public interface ReadApi {
 
   /** A range scan over one pinned snapshot. Not thread-safe. */
   interface PinnedScan extends AutoCloseable {
-    /** Returns the next page. On the last page, {@code next_page} is empty. */
+    /**
+     * Returns the next page of scan results. On the last page, the {@code next_page} field is
+     * empty.
+     */
     ScanPage next();
 
     @Override

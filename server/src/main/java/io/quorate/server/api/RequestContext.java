@@ -10,7 +10,7 @@ import java.time.Duration;
  */
 public record RequestContext(
     Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory) {
-  /** Creates a context without a memory limit. */
+  /** Creates a context for a request whose memory use is not limited. */
   public RequestContext(Deadline deadline, Caller caller) {
     this(deadline, caller, RequestMemoryLimiter.unlimited());
   }

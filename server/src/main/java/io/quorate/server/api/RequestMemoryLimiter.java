@@ -26,7 +26,10 @@ public final class RequestMemoryLimiter {
   @GuardedBy("this")
   private long reserved;
 
-  /** The part of {@link #reserved} that small requests hold. */
+  /**
+   * The number of reserved bytes that belong to small requests, which have a separate allowance so
+   * that large requests cannot starve them.
+   */
   @GuardedBy("this")
   private long reservedBySmall;
 
@@ -43,12 +46,18 @@ public final class RequestMemoryLimiter {
     return PROCESS;
   }
 
-  /** Returns a reservation that can always grow and does not count toward any shared limit. */
+  /**
+   * Returns a memory reservation that can always grow, because it does not count toward the shared
+   * limit on request memory.
+   */
   public static Reservation unlimited() {
     return new RequestMemoryLimiter(Long.MAX_VALUE).open();
   }
 
-  /** Returns an empty reservation, which the caller must close. */
+  /**
+   * Returns an empty memory reservation for one request. The caller must close it to release the
+   * memory.
+   */
   public Reservation open() {
     return new Reservation();
   }
@@ -87,7 +96,7 @@ public final class RequestMemoryLimiter {
   public final class Reservation implements AutoCloseable {
     private volatile long bytes;
 
-    /** The part of {@link #bytes} that was reserved in advance and is not used yet. */
+    /** The number of bytes that were reserved in advance and that the request has not used yet. */
     @GuardedBy("this")
     private long unused;
 

@@ -15,7 +15,10 @@ public interface TopologySource {
    */
   Subscription onChange(Runnable listener);
 
-  /** A listener registration. Closing it unregisters the listener. */
+  /**
+   * The registration of a listener for cluster topology changes. Closing it unregisters the
+   * listener.
+   */
   interface Subscription extends AutoCloseable {
     @Override
     void close();

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * sequence number. Timestamps are used only for backups that predate the catalog.
  */
 final class BackupCatalog {
-  /** The order in which entries were written. */
+  /** Orders the entries of the backup catalog by when they were written. */
   private static final Comparator<CatalogEntry> BY_SEQUENCE =
       Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
 
@@ -104,7 +104,7 @@ final class BackupCatalog {
   }
 
   /**
-   * Creates a catalog.
+   * Creates a catalog of the backups and restores in a repository.
    *
    * @param entries the restores, and the backups whose manifest exists
    * @param problem the reason why the most recent entry cannot be read, or empty if it can
@@ -172,8 +172,9 @@ final class BackupCatalog {
   }
 
   /**
-   * Returns whether this is the latest backup for every active cluster that descends from the same
-   * original cluster.
+   * Returns whether the given backup is the latest one for every active cluster that descends from
+   * the same original cluster. Several clusters share an origin if backups were restored into new
+   * clusters.
    */
   boolean isOnlyLatest(CatalogEntry backup) {
     return backups.contains(backup)

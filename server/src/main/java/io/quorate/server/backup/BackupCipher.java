@@ -57,7 +57,9 @@ final class BackupCipher {
     return HexFormat.of().formatHex(hmac("id".getBytes(StandardCharsets.US_ASCII)), 0, 4);
   }
 
-  /** Returns whether the content starts with the header that {@link #encrypt} writes. */
+  /**
+   * Returns whether the content is encrypted, judging by the header that {@link #encrypt} writes.
+   */
   static boolean isEncrypted(byte[] content) {
     return content.length >= HEADER_BYTES
         && Arrays.equals(content, 0, MAGIC.length, MAGIC, 0, MAGIC.length);

@@ -44,7 +44,10 @@ public final class BackupJob {
   private final Options options;
   private final Throttle throttle;
 
-  /** The files that the repository already contains, across all its restorable backups. */
+  /**
+   * The files that earlier restorable backups have already stored in the repository. They do not
+   * have to be copied again.
+   */
   private final Map<ManifestFile, BackupManifest.Content> storedFiles = new HashMap<>();
 
   /**
@@ -77,7 +80,10 @@ public final class BackupJob {
     }
   }
 
-  /** Prepares a manual backup with the repository's current key and no rate limit. */
+  /**
+   * Prepares a manual backup that uses the repository's current encryption key and has no rate
+   * limit.
+   */
   public BackupJob(BackupStore store, CheckpointDownloadClient source) {
     this(store, source, new Options(false, false, 0));
   }
@@ -211,7 +217,8 @@ public final class BackupJob {
         store.read(stored, copy, false);
         copied += file.sizeBytes();
       }
-      Files.deleteIfExists(received); // free the space; the upload is verified
+      // The stored object has been verified, so delete the local copy to free disk space.
+      Files.deleteIfExists(received);
       files.add(stored);
       done += file.sizeBytes();
     }
@@ -250,7 +257,8 @@ public final class BackupJob {
       StateVerification verification,
       long copied)
       throws IOException {
-    // Check the catalog again, because another backup to the same bucket may have finished.
+    // Read the backup catalog again, because another backup to the same bucket may have finished
+    // while this one was running.
     BackupCatalog catalog = checkedCatalog();
     Instant now = Instant.now();
     var backup =
@@ -286,13 +294,15 @@ public final class BackupJob {
             timeline(from.groupId(), verification, catalog.nextSequence()));
     store.catalogStore().add(entry);
     store.repository().put(name, file);
-    // The repository lock does not prevent S3 lifecycle rules or users from deleting objects.
+    // Check that the backup's objects still exist. The repository lock does not prevent S3
+    // lifecycle rules or users from deleting them.
     try {
       store.requireObjects(backup);
     } catch (RequestException missing) {
       try {
         store.repository().delete(name);
-      } catch (IOException e) { // the backup will then be listed as incomplete
+      } catch (IOException e) {
+        // If the manifest cannot be deleted, the backup is listed as incomplete.
         missing.addSuppressed(e);
       }
       throw missing;
@@ -327,7 +337,8 @@ public final class BackupJob {
     BackupTimeline origin =
         BackupManifest.parse(
             verification.origin().array(), CatalogEntry.FORMAT, BackupTimeline.class);
-    // The cluster may have been restored from another repository with higher sequence numbers.
+    // Cap the catalog sequence number, because the cluster may have been restored from another
+    // backup repository whose sequence numbers are higher.
     return origin.followedBy(current, Math.min(origin.startSequence(), sequence));
   }
 }

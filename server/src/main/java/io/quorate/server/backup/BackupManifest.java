@@ -53,7 +53,7 @@ public record BackupManifest(
     List<Content> files) {
   static final int FORMAT = 1;
 
-  /** The name prefix of data files in a repository. */
+  /** The prefix of the names under which data files are stored in a backup repository. */
   static final String OBJECTS = "objects/";
 
   private static final Pattern ID = Pattern.compile("[0-9-]{1,64}");
@@ -76,7 +76,8 @@ public record BackupManifest(
       if (!SHA_256.matcher(sha256).matches()) {
         throw new IllegalArgumentException(name + " has an invalid SHA-256: \"" + sha256 + "\"");
       }
-      var _ = new ManifestFile(name, sizeBytes, crc32c); // validates the file name
+      // The ManifestFile constructor is called only because it rejects invalid file names.
+      var _ = new ManifestFile(name, sizeBytes, crc32c);
     }
 
     ManifestFile file() {
@@ -109,7 +110,7 @@ public record BackupManifest(
     return toJson(this);
   }
 
-  /** Serializes a manifest or another repository record. */
+  /** Serializes a backup manifest, or other backup metadata such as a catalog entry, to JSON. */
   static byte[] toJson(Record value) {
     try {
       return JSON.writeValueAsBytes(value);
@@ -118,12 +119,14 @@ public record BackupManifest(
     }
   }
 
-  /** Parses a manifest whose checksum has been verified. */
+  /** Parses a backup manifest from JSON. The caller must already have verified its checksum. */
   static BackupManifest parse(byte[] json) throws IOException {
     return parse(json, FORMAT, BackupManifest.class);
   }
 
-  /** Parses a repository record, rejecting formats above {@code maxFormat}. */
+  /**
+   * Parses backup metadata from JSON. Fails if its format version is newer than {@code maxFormat}.
+   */
   static <T extends Record> T parse(byte[] json, int maxFormat, Class<T> type) throws IOException {
     JsonNode tree = JSON.readTree(json);
     int format = tree.path("format").asInt();

@@ -58,7 +58,7 @@ public final class BackupScheduler implements AutoCloseable {
   private volatile String error = "";
   private volatile @Nullable CatalogEntry latest;
 
-  // Accessed only by the scheduler thread.
+  // The following fields need no lock, because only the scheduler thread accesses them.
   private @Nullable BackupStore store;
   private Instant recheckAt = Instant.MIN;
   private Instant notDueAt;
@@ -70,7 +70,10 @@ public final class BackupScheduler implements AutoCloseable {
    * @param rank the number of other nodes that get the chance to create a due backup first
    */
   public record NodeState(BackupJob.Source source, GroupSpec group, int rank) {
-    /** Returns whether the backup's last log entry is part of this node's history. */
+    /**
+     * Returns whether the backup's last log entry is part of this node's log history, which means
+     * that the backup contains no writes that were rolled back.
+     */
     boolean contains(CatalogEntry backup) {
       EpochHistory history = group.lineage();
       return backup.groupId().equals(group.groupId())
@@ -80,7 +83,10 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  /** Gives the scheduler access to the repository and the node. Tests replace it. */
+  /**
+   * Gives the backup scheduler access to the backup repository and the node. It is an interface so
+   * that tests can substitute their own.
+   */
   interface Environment {
     BackupStore open() throws IOException;
 
@@ -106,7 +112,7 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /**
-   * Creates a scheduler without starting it.
+   * Creates a backup scheduler without starting it.
    *
    * @param nodeStates supplies this node's current state, or empty while it has no data to back up
    */
@@ -187,7 +193,10 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  /** Creates a backup and prunes old ones if a backup is due. Returns false on failure. */
+  /**
+   * If a backup is due, creates one and then deletes the expired backups. Returns false on
+   * failure.
+   */
   boolean poll() throws InterruptedException {
     try {
       Optional<NodeState> nodeState = nodeStates.get();
@@ -263,7 +272,8 @@ public final class BackupScheduler implements AutoCloseable {
     List<CatalogEntry> candidates =
         catalog.backups().stream()
             .filter(nodeState::contains)
-            .filter(backup -> !backup.time().isAfter(now)) // ignore backups dated in the future
+            // Ignore backups that are dated in the future, which would postpone the next backup.
+            .filter(backup -> !backup.time().isAfter(now))
             .sorted(Comparator.comparing(CatalogEntry::time).reversed())
             .toList();
     for (CatalogEntry backup : candidates) {

@@ -241,7 +241,10 @@ public final class BackupStore {
     }
   }
 
-  /** Returns whether the backup's manifest can be read and all of its objects exist. */
+  /**
+   * Returns whether the backup's manifest can be read and all the files that it lists exist in the
+   * repository.
+   */
   boolean isRestorable(CatalogEntry entry) throws IOException {
     return entry.keyId().equals(keyId)
         && listed(entry, false, false, repository.list(BackupManifest.OBJECTS))
@@ -436,7 +439,10 @@ public final class BackupStore {
                     .orElse("")));
   }
 
-  /** Returns the backup; throws DATA_CORRUPT if one of its objects is missing or truncated. */
+  /**
+   * Checks that all files of the backup exist in the repository, and returns the backup. Throws
+   * DATA_CORRUPT if a file is missing or truncated.
+   */
   BackupManifest requireObjects(BackupManifest backup) throws IOException {
     String missing = missing(backup, repository.list(BackupManifest.OBJECTS));
     if (!missing.isEmpty()) {
@@ -513,7 +519,9 @@ public final class BackupStore {
     } catch (NoSuchFileException e) {
       throw damaged(file, "is missing");
     } catch (IOException e) {
-      if (!Files.isSymbolicLink(target)) { // the local disk may be at fault
+      // If the target is a local copy rather than a link into the repository, the error may come
+      // from the local disk, so do not report the backup as damaged.
+      if (!Files.isSymbolicLink(target)) {
         throw e;
       }
       throw damaged(file, "cannot be read: " + e.getMessage());
@@ -525,7 +533,10 @@ public final class BackupStore {
         "%s in %s (state file %s) %s".formatted(file.object(), repository, file.name(), problem));
   }
 
-  /** Opens the database in a directory and recomputes the digest of all its records. */
+  /**
+   * Opens the database in a directory and recomputes the digest of all its records, so that a
+   * backup's content can be verified.
+   */
   StateVerification verifyState(Path directory) {
     return verifyState(directory, new Throttle(0));
   }

@@ -42,14 +42,20 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
         0);
   }
 
-  /** Returns this timeline followed by the entries of a cluster that was restored from it. */
+  /**
+   * Returns this log history extended with the log entries of a new cluster that was restored from
+   * a backup of it.
+   */
   BackupTimeline followedBy(BackupTimeline restored, long startSequence) {
     List<Segment> all = new ArrayList<>(segments);
     all.addAll(restored.segments);
     return new BackupTimeline(all, startSequence);
   }
 
-  /** Returns whether the given log entry is part of this timeline. */
+  /**
+   * Returns whether the given log entry is part of the log history that produced the backup's
+   * data.
+   */
   public boolean contains(String groupId, long term, long index) {
     return segments.stream()
         .anyMatch(

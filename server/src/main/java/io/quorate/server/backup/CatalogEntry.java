@@ -108,7 +108,9 @@ public record CatalogEntry(
         target.equals(groupId) ? timeline : new BackupTimeline(timeline.segments(), newSequence));
   }
 
-  /** Returns {@link #created} as an instant. */
+  /**
+   * Returns the time at which this backup or restore was created, parsed from {@link #created}.
+   */
   public Instant time() {
     return Instant.parse(created);
   }

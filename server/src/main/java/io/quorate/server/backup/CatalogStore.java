@@ -61,7 +61,8 @@ final class CatalogStore {
     List<CatalogEntry> entries = new ArrayList<>();
     long sequence = 0;
     String problem = "";
-    for (String name : names) { // names sort by sequence number
+    // The names sort by sequence number, so this loop visits the oldest catalog entry first.
+    for (String name : names) {
       Matcher parts = NAME.matcher(name);
       if (!parts.matches()) {
         continue;
@@ -133,7 +134,10 @@ final class CatalogStore {
     }
   }
 
-  /** Stores an entry. Needs no lock; concurrent writers may use the same sequence number. */
+  /**
+   * Stores an entry in the backup catalog. No lock is needed, because concurrent writers are
+   * allowed to use the same sequence number.
+   */
   void add(CatalogEntry entry) throws IOException {
     byte[] json = BackupManifest.toJson(entry);
     String name =
@@ -144,7 +148,10 @@ final class CatalogStore {
     }
   }
 
-  /** Deletes the entries of pruned and failed backups. The caller holds the prune lock. */
+  /**
+   * Deletes the catalog entries of backups that were pruned or that failed. The caller must have
+   * locked the repository for pruning.
+   */
   void deleteObsolete() throws IOException {
     Set<CatalogEntry> current = new HashSet<>(load().backups());
     for (Map.Entry<String, CatalogEntry> stored : cache.entrySet()) {

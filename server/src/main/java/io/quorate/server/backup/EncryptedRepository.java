@@ -60,7 +60,8 @@ final class EncryptedRepository implements Repository {
         decrypt(name, from, to);
       }
     } finally {
-      Files.deleteIfExists(encrypted); // a leftover file would make a retry fail
+      // Delete the temporary encrypted file, because a leftover file would make a retry fail.
+      Files.deleteIfExists(encrypted);
     }
   }
 

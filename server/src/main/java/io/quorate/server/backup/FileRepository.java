@@ -19,7 +19,9 @@ import java.util.TreeMap;
  * something is written.
  */
 final class FileRepository implements Repository {
-  /** Suffix of a file that is still being copied from another file system. */
+  /**
+   * The name suffix that marks a file as incomplete while it is copied from another file system.
+   */
   static final String PARTIAL = "-partial";
 
   private final Path root;
@@ -60,7 +62,8 @@ final class FileRepository implements Repository {
   public SortedMap<String, Long> list(String prefix) throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
     Path directory = root.resolve(prefix);
-    if (!Files.notExists(directory)) { // an unreadable directory must not look empty
+    // Files.exists() would return false for an unreadable directory and make it look empty.
+    if (!Files.notExists(directory)) {
       try (var files = Files.list(directory)) {
         for (Path file : files.toList()) {
           try {

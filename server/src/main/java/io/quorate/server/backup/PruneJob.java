@@ -97,7 +97,10 @@ record PruneJob(
     }
   }
 
-  /** Deletes manifests first, so that an interrupted prune leaves only unreferenced objects. */
+  /**
+   * Deletes the expired backups. Manifests are deleted before data files, so that an interruption
+   * never leaves a listed backup with missing files.
+   */
   private BackupStore.Pruned delete(List<Listed> expired) throws IOException {
     for (Listed listed : expired) {
       store.repository().delete(listed.name());

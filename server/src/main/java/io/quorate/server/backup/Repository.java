@@ -11,7 +11,7 @@ import java.util.SortedMap;
  * requires permission to delete. {@code toString} returns the location as shown to users.
  */
 public interface Repository {
-  /** The operation for which a repository is locked. */
+  /** The kinds of operation that lock a backup repository while they run. */
   enum Operation {
     BACKUP,
     PRUNE
@@ -53,7 +53,10 @@ public interface Repository {
     return this;
   }
 
-  /** Returns the name under which an object is stored in the underlying repository. */
+  /**
+   * Returns the name under which an object is actually stored. The encryption layer appends the ID
+   * of its key to the names of data files.
+   */
   default String nameWithoutKey(String name) {
     return name;
   }

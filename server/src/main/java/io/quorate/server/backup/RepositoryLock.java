@@ -114,7 +114,9 @@ final class RepositoryLock implements Closeable {
         long began = nanoTime.getAsLong();
         try {
           bucket.write(name, LOCKED_CONTENT);
-          if (isAlive()) { // a late renewal does not revive an expired lock
+          // Count the renewal only if it finished in time, because other processes may already have
+          // treated the lock as expired.
+          if (isAlive()) {
             writtenNanos = began;
           }
         } catch (IOException e) {

@@ -61,7 +61,10 @@ final class S3Clients {
   private final Map<String, String> environment;
   private final Map<String, String> profile;
 
-  /** A setting's value, and the variable or profile property that supplied it. */
+  /**
+   * The value of an AWS setting, and the environment variable or profile property that supplied
+   * it.
+   */
   private record Setting(String source, String value) {}
 
   S3Clients(Map<String, String> environment, Map<String, String> profile) {
@@ -89,7 +92,7 @@ final class S3Clients {
   }
 
   /**
-   * Creates a client.
+   * Creates an S3 client.
    *
    * @param readTimeout how long a response may stall before the request is retried
    */

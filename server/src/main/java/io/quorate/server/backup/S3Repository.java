@@ -55,7 +55,10 @@ final class S3Repository implements Repository {
   private final Uploads uploads;
   private final ScratchDirectory scratch = new ScratchDirectory();
 
-  /** The repository lock, or null if it is not held. */
+  /**
+   * The lock that keeps backups and prunes from overlapping, or null if this instance does not
+   * hold it.
+   */
   private volatile @Nullable RepositoryLock heldLock;
 
   /**
@@ -110,10 +113,11 @@ final class S3Repository implements Repository {
     } else {
       putParts(name, content);
     }
-    Files.delete(file); // free the local disk space early
+    // The file has been uploaded, so delete the local copy now to free disk space.
+    Files.delete(file);
   }
 
-  /** Stores a small object. */
+  /** Uploads a small object from memory to the S3 bucket. */
   void write(String name, byte[] content) throws IOException {
     putObject(name, ByteSource.wrap(content));
   }

@@ -35,7 +35,10 @@ final class ScratchDirectory implements Closeable {
 
   private final Path parent;
 
-  /** The directory and its lock file, which exist only while the directory is in use. */
+  /**
+   * The temporary directory, and the lock file that keeps other processes from deleting it while
+   * it is in use.
+   */
   private record Open(Path root, FileChannel lock) {}
 
   @GuardedBy("this")
@@ -85,11 +88,12 @@ final class ScratchDirectory implements Closeable {
         DurableFiles.deleteTree(root);
       }
     } catch (IOException e) {
-      LOG.debug("could not delete {}", root, e); // owned by another user, or already gone
+      // The failure is harmless: the directory belongs to another user or is already gone.
+      LOG.debug("could not delete {}", root, e);
     }
   }
 
-  /** Deletes the directory. A new one is created on the next use. */
+  /** Deletes the temporary directory. A new one is created if this object is used again. */
   @Override
   public synchronized void close() throws IOException {
     if (open != null) {

@@ -18,7 +18,7 @@ final class Throttle {
 
   private final @Nullable RateLimiter limiter;
 
-  /** Creates a throttle. A rate of 0 means no limit. */
+  /** Creates a rate limiter for backup I/O. A rate of 0 means no limit. */
   Throttle(long bytesPerSecond) {
     limiter =
         bytesPerSecond == 0 ? null : RateLimiter.create((double) bytesPerSecond / PERMIT_BYTES);

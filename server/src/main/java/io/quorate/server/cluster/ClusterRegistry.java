@@ -22,6 +22,6 @@ public interface ClusterRegistry {
    */
   boolean isRemoved(String id);
 
-  /** Returns up to {@code limit} election records, newest first. */
+  /** Returns up to {@code limit} records from the history of leader elections, newest first. */
   List<RecordElection> elections(int limit);
 }

@@ -18,10 +18,11 @@ public final class LogEntryVersions {
   private volatile CompletableFuture<Void> negotiation = new CompletableFuture<>();
 
   /**
-   * Creates a tracker that starts at version 1.
+   * Creates a tracker of the log entry format version that the leader may write. The initial
+   * version is 1.
    *
    * @param applied supplies the highest version among the entries that this node has applied, or 1
-   *     if it has applied none
+   * if it has applied none
    */
   public LogEntryVersions(IntSupplier applied) {
     this.applied = applied;
@@ -43,7 +44,10 @@ public final class LogEntryVersions {
         : negotiation.completeOnTimeout(null, 1, TimeUnit.SECONDS);
   }
 
-  /** Records the highest entry version that all members support. */
+  /**
+   * Records the newest log entry format version that all members support, so that the leader can
+   * start writing it.
+   */
   public void setCommonVersion(int version) {
     commonVersion = Math.max(commonVersion, version);
     negotiation.complete(null);

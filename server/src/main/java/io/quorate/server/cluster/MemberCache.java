@@ -42,9 +42,9 @@ public final class MemberCache {
   private final Set<String> proposedWithData = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates an empty cache.
+   * Creates an empty cache of the members' intended roles (voter, learner or witness).
    *
-   * @param registry the address registry, which every refresh also updates
+   * @param registry the registry of peer addresses, which every refresh also updates
    */
   public MemberCache(LocalState state, PeerAddressRegistry registry) {
     this.state = state;
@@ -92,7 +92,10 @@ public final class MemberCache {
     return snapshot.witnesses;
   }
 
-  /** Reloads the cache from the state machine if the registry has changed. */
+  /**
+   * Reloads the cached member roles from the state machine if any member's registration has
+   * changed.
+   */
   public synchronized void refresh() {
     if (state.query(Engine::nodesIndex).orElse(snapshot.index) == snapshot.index) {
       return;

@@ -44,7 +44,10 @@ public record NodeProfile(
     }
   }
 
-  /** Creates the profile of a node that may bootstrap a cluster, which is the default. */
+  /**
+   * Creates the profile (name, addresses and role) of a node that is allowed to bootstrap a new
+   * cluster, which is the default.
+   */
   public NodeProfile(
       String cluster,
       String name,

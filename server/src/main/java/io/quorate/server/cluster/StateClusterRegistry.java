@@ -11,7 +11,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** A {@link ClusterRegistry} that reads from the local state machine. */
+/** Reads the members' registrations and the election history from the local state machine. */
 public final class StateClusterRegistry implements ClusterRegistry {
   private final Supplier<StateView> views;
 

@@ -96,7 +96,8 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
   private void fatal(Thread thread, Error error) {
     try {
       LOG.error("fatal error in thread {}", thread.getName(), error);
-    } finally { // logging can fail when the heap is exhausted
+    } finally {
+      // Halt in a finally block, because logging can fail when the heap is exhausted.
       FatalErrorHandler owner = owner();
       if (!owner.closed) {
         owner.halt.accept("fatal error in thread " + thread.getName() + ": " + error);
@@ -127,7 +128,7 @@ public final class FatalErrorHandler implements Thread.UncaughtExceptionHandler,
     };
   }
 
-  /** Marks the node as stopping. Later errors are only logged. */
+  /** Marks the node as stopping, so that later fatal errors are logged but no longer halt it. */
   @Override
   public void close() {
     closed = true;

@@ -15,12 +15,15 @@ import org.jspecify.annotations.Nullable;
 public final class NodeThreads {
   private NodeThreads() {}
 
-  /** Returns a builder of daemon platform threads. */
+  /**
+   * Returns a builder of daemon platform threads whose fatal errors halt the calling thread's
+   * node.
+   */
   public static Thread.Builder platform() {
     return owned(Thread.ofPlatform().daemon());
   }
 
-  /** Returns a builder of virtual threads. */
+  /** Returns a builder of virtual threads whose fatal errors halt the calling thread's node. */
   public static Thread.Builder virtual() {
     return owned(Thread.ofVirtual());
   }

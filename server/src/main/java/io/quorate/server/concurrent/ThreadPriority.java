@@ -19,10 +19,11 @@ public final class ThreadPriority {
   private ThreadPriority() {}
 
   /** Lowers the priority of the calling thread on Linux. Does nothing on other systems. */
-  @SuppressWarnings("restricted") // nodes run with --enable-native-access
+  @SuppressWarnings("restricted") // The call is allowed: nodes run with --enable-native-access.
   public static void lower() {
     if (!System.getProperty("os.name").equals("Linux")) {
-      return; // on other systems, setpriority affects the whole process
+      // Only Linux supports this per thread. Elsewhere, setpriority affects the whole process.
+      return;
     }
     try {
       Linker linker = Linker.nativeLinker();

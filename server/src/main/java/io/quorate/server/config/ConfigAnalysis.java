@@ -42,7 +42,10 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     return Math.max(0, (voters() - 1) / 2);
   }
 
-  /** Returns how long a node can be offline and still catch up from the log. */
+  /**
+   * Returns how long a node can be offline and still catch up from the Raft log, without needing a
+   * snapshot.
+   */
   Duration maxOutageCoveredByLog() {
     Duration bySize = Duration.ofSeconds(config.raft().logRetentionBytes() / writeBytesPerSecond);
     Duration byTime = config.raft().logRetentionTime();

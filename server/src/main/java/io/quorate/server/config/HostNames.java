@@ -54,7 +54,8 @@ final class HostNames {
       socket.connect(new InetSocketAddress(other.host(), other.port()));
       return Optional.of(socket.getLocalAddress().getHostAddress());
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
-      return Optional.empty(); // no route, or an unknown host
+      // There is no route to the host, or its name cannot be resolved.
+      return Optional.empty();
     }
   }
 
@@ -98,7 +99,8 @@ final class HostNames {
     try {
       return Optional.of(InetAddress.ofLiteral(host));
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // a host name, not an IP address
+      // The text is not an IP address literal, so it is treated as a host name.
+      return Optional.empty();
     }
   }
 }

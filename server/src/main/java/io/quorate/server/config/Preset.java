@@ -5,10 +5,17 @@ package io.quorate.server.config;
  * SettingCatalog} can be overridden; those in {@link TuningConstants} cannot.
  */
 public enum Preset {
-  /** A single data center, with round-trip times of up to one or two milliseconds. */
+  /**
+   * The defaults for a single data center, with round-trip times of up to one or two milliseconds.
+   */
   LAN,
-  /** Multiple regions, with round-trip times of up to a few hundred milliseconds. */
+  /**
+   * The defaults for a cluster that spans regions, with round-trip times of up to a few hundred
+   * milliseconds.
+   */
   WAN,
-  /** Test machines with a few slow, shared CPUs. Uses long timeouts and small files. */
+  /**
+   * The defaults for test machines with a few slow, shared CPUs: long timeouts and small files.
+   */
   CI
 }

@@ -24,18 +24,21 @@ public final class ReplicationSettingsStore {
   private static final Set<String> STRING_FIELDS = Set.of("role", "bind_address", "master_address");
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** The response body. The component names are the JSON field names. */
+  /**
+   * The response body of {@code POST /replication/configure}. The record's component names are the
+   * JSON field names.
+   */
   public record Reply(boolean success, String role, String message) {}
 
   private final NodeConfig config;
   private final Supplier<Optional<ReplicationRole>> currentRole;
 
   /**
-   * Creates the configurator of a running node.
+   * Creates a store that saves replication settings for the next startup of a running node.
    *
    * @param config the configuration that the node is running with
    * @param currentRole the supplier of the node's actual role, which is empty if the node has not
-   *     joined a cluster
+   * joined a cluster
    */
   public ReplicationSettingsStore(
       NodeConfig config, Supplier<Optional<ReplicationRole>> currentRole) {

@@ -54,7 +54,8 @@ final class ResolvedSettings {
     return values.containsKey(key.name());
   }
 
-  @SuppressWarnings("unchecked") // put() guarantees that the type matches
+  // The unchecked cast is safe, because put() stores only values of the setting's type.
+  @SuppressWarnings("unchecked")
   <T> T get(Setting<T> key) {
     return (T)
         Objects.requireNonNull(values.get(key.name()), () -> key.name() + " is not resolved yet");

@@ -344,7 +344,8 @@ final class SettingCatalog {
   static final Setting<Long> LOG_SEGMENT_SIZE =
       preset(
           "raft.log_segment_size",
-          bytes(4 * MIB, 128 * MIB), // LogVerifier loads whole segments
+          // The size is capped because LogVerifier reads each segment into memory at startup.
+          bytes(4 * MIB, 128 * MIB),
           // Keep segments small enough for a young-generation GC to free them. A full GC pauses
           // the node and can trigger an election.
           4 * MIB,

@@ -114,7 +114,9 @@ final class SettingResolver {
     SettingCatalog.ALL
         .subList(0, SettingCatalog.ALL.indexOf(SettingCatalog.NODE_DATA_DIR) + 1)
         .forEach(key -> resolve(key, settings));
-    problems.subList(before, problems.size()).clear(); // reported when all settings are resolved
+    // Discard the problems found here. They would otherwise be reported twice, because these
+    // settings are resolved again with all the others.
+    problems.subList(before, problems.size()).clear();
     return settings;
   }
 
@@ -202,7 +204,9 @@ final class SettingResolver {
                   .formatted(key.name(), key.environmentName(), key.name()));
       case SettingDefault.ByPreset<T> _,
           SettingDefault.ByRole<T> _,
-          SettingDefault.Derived<T> _ -> {} // its input setting was already reported
+          // This default depends on another setting that is missing or invalid, and that problem
+          // has already been reported.
+          SettingDefault.Derived<T> _ -> {}
     }
   }
 }

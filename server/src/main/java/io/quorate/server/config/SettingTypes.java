@@ -24,23 +24,32 @@ final class SettingTypes {
               "a host name of letters, digits, '-' and '.', or an IP address, without port",
               HostNames::isValidHost);
 
-  /** A secret, whose value is never printed. */
+  /** The type of settings that hold a secret. The value is never printed. */
   static final SettingType<String> SECRET =
       new SettingType<>("", Function.identity(), (String text) -> text.isEmpty() ? "" : "(hidden)")
           .where(
               "16 to 512 letters, digits or symbols, without spaces",
               text -> text.isEmpty() || text.matches("[!-~]{16,512}"));
 
-  /** A single line of text. An empty string means that the setting is unset. */
+  /**
+   * The type of settings that hold a single line of text. An empty string means that the setting
+   * is unset.
+   */
   static final SettingType<String> LINE =
       new SettingType<>("", Function.identity(), Function.identity())
           .where("one line", text -> text.lines().count() <= 1);
 
-  /** An HTTP or HTTPS URL. An empty string means that the setting is unset. */
+  /**
+   * The type of settings that hold an HTTP or HTTPS URL. An empty string means that the setting is
+   * unset.
+   */
   static final SettingType<String> HTTP_URL =
       LINE.where("a URL that begins with http:// or https://", SettingTypes::isHttpUrl);
 
-  /** A region name. An empty string means that the region is unspecified. */
+  /**
+   * The type of settings that hold a region name. An empty string means that the region is
+   * unspecified.
+   */
   static final SettingType<String> REGION =
       new SettingType<>("", Function.identity(), Function.identity())
           .where(

@@ -29,11 +29,15 @@ record StoredNodeConfig(Path path) {
       return Optional.of(JSON.readTree(file.toFile()).path("name").asText())
           .filter(name -> !name.isEmpty());
     } catch (IOException e) {
-      return Optional.empty(); // startup reports the error later
+      // Ignore the unreadable node.json here, because a later startup step reports the error.
+      return Optional.empty();
     }
   }
 
-  /** Returns the settings that {@link #saveSettings} has saved. */
+  /**
+   * Returns the settings that were saved in the data directory by {@code POST
+   * /replication/configure}.
+   */
   List<RawSettingValue> savedSettings(List<String> problems) {
     return Files.exists(settingsFile())
         ? List.copyOf(YamlFile.read(settingsFile(), problems).values())

@@ -25,7 +25,9 @@ final class YamlFile {
   private static final YAMLFactory YAML =
       YAMLFactory.builder()
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .enable(YAMLParser.Feature.EMPTY_STRING_AS_NULL) // rejects "name:", allows "members: ''"
+          // Parse a key without a value ("name:") as null so that it can be rejected. A quoted
+          // empty string ("members: ''") is still allowed.
+          .enable(YAMLParser.Feature.EMPTY_STRING_AS_NULL)
           .build();
 
   private final Path path;
@@ -80,7 +82,8 @@ final class YamlFile {
   private void readDocument() throws IOException {
     JsonToken first = parser.nextToken();
     if (first == null) {
-      return; // an empty file sets nothing
+      // An empty configuration file is valid and contains no settings.
+      return;
     }
     if (first != JsonToken.START_OBJECT) {
       problems.add(currentSource() + ": expected keys and values, found " + parser.getText());

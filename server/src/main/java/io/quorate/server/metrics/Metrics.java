@@ -301,7 +301,7 @@ public final class Metrics implements AutoCloseable {
     entryBytes.record((double) bytes);
   }
 
-  /** Wraps the API so that writes are timed and counted by operation and outcome. */
+  /** Wraps the write API so that writes are timed and counted by operation and outcome. */
   public WriteApi metered(WriteApi writes) {
     return new MeteredWrites(writes, registry);
   }

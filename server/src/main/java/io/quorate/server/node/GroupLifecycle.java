@@ -40,7 +40,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private volatile @Nullable KvService kvService;
 
   /**
-   * Creates an instance with no open group.
+   * Creates the lifecycle manager of this node's Raft group, without opening the group.
    *
    * @param kvDecorator a decorator for the API that serves client reads and writes
    */
@@ -81,7 +81,8 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private void open(GroupSpec spec) throws IOException {
     Group open = current;
     if (open != null && open.isInEpoch(spec)) {
-      return; // already in this epoch
+      // The Raft group is already open in the requested epoch (the tenure of a primary).
+      return;
     }
     grpc.setGroupIdentity(
         GroupIdentities.of(spec.groupId(), spec.epoch(), context.config().cluster()));
@@ -90,7 +91,9 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
         open.continueIn(spec);
         return;
       } catch (IOException | RuntimeException e) {
-        leave(); // the next attempt reopens the group from disk
+        // Switching the running Raft group to the new primary failed. Close the group so that the
+        // next attempt reopens it from disk.
+        leave();
         throw e;
       }
     }

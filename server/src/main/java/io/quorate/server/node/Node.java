@@ -210,7 +210,8 @@ public final class Node implements AutoCloseable {
     http.start();
     resources.add(
         () -> {
-          if (!serving.fatalError.isDone()) { // a halted node still serves /livez
+          // Keep the HTTP port open after a fatal error, so that /livez can report the reason.
+          if (!serving.fatalError.isDone()) {
             http.close();
           }
         });
@@ -222,12 +223,14 @@ public final class Node implements AutoCloseable {
     }
     new DuplicateIdentityCheck(profile, directory, helloClient).run();
     directory.updateOwnAddress(profile.address(directory.nodeId()));
-    // Create the Ratis server now, while the peers are still discovering this node.
+    // Create the Ratis (Raft) server now, so that its setup overlaps with the time that the peers
+    // need to discover this node.
     RaftServerHost ratis =
         resources.add(
             new RaftServerHost(
                 directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
-    DurableFiles.deleteTree(directory.warmUpDirectory()); // left over if killed during a warm-up
+    // Delete the temporary files that remain if the process was killed during a JIT warm-up.
+    DurableFiles.deleteTree(directory.warmUpDirectory());
     StateMachineRecovery.recoverLog(directory, bootstrap.run());
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
@@ -337,7 +340,10 @@ public final class Node implements AutoCloseable {
     serving.open().ifPresent(running -> running.retire(cause));
   }
 
-  /** Stops everything except the HTTP port, which reports the reason until the node is closed. */
+  /**
+   * Halts the node after a fatal error. Everything is stopped except the HTTP port, which reports
+   * the reason until the node is closed.
+   */
   private void halt(String reason) {
     if (serving.fatalError.complete(reason)) {
       retire(reason);

@@ -140,7 +140,9 @@ final class NodeAdmin {
   PromotionReply promote(PromotionRequest request) {
     PromotionCoordinator promotions = promotionCoordinator;
     String cause = serving.retiredReason().orElse(null);
-    if (promotions == null || cause != null) { // the client can retry on another node
+    // This node is still starting or has stopped serving. Report it as unavailable, so that the
+    // client can retry on another node.
+    if (promotions == null || cause != null) {
       throw RequestException.unavailable(cause == null ? serving.waitingFor() : cause);
     }
     PromotionReply reply = promotions.promote(request);

@@ -22,11 +22,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether this node is starting, serving a group, halted or stopping, and derives its status
- * and health from that. This object exists before the node has started its Raft group. Thread-safe.
+ * Holds the node's lifecycle state, and answers status requests and health probes based on it. The
+ * node is either starting, serving clients as a member of its Raft group, halted by an error, or
+ * shutting down.
+ *
+ * <p>This object is created before the Raft group, so that status and health are available during
+ * startup. Thread-safe.
  */
 final class NodeServingState implements NodeHealth {
-  /** Completes with the description of the error that halted this node. */
+  /** A future that completes with a description of the error if a fatal error halts this node. */
   final CompletableFuture<String> fatalError = new CompletableFuture<>();
 
   private final NodeProfile profile;
@@ -47,8 +51,8 @@ final class NodeServingState implements NodeHealth {
   }
 
   /**
-   * Sets the source of the currently open group, from which this node's status and health are
-   * derived.
+   * Sets the component that supplies the currently open Raft group, from which this node's status
+   * and health are derived.
    */
   void track(GroupLifecycle lifecycle) {
     group = lifecycle::current;
@@ -92,14 +96,17 @@ final class NodeServingState implements NodeHealth {
     return group.get();
   }
 
-  /** Returns the open group, unless a fatal error has made it unsafe to use. */
+  /**
+   * Returns this node's open Raft group, or empty if none is open or a fatal error has made it
+   * unsafe to use.
+   */
   Optional<Group> open() {
     return fatalError.isDone() ? Optional.empty() : group();
   }
 
   /**
-   * Returns the open group, or empty if this node is not a running member yet or has permanently
-   * stopped serving.
+   * Returns this node's open Raft group, or empty if the node is not a running member yet or has
+   * permanently stopped serving.
    */
   Optional<Group> member() {
     return retiredReason == null ? open() : Optional.empty();

@@ -48,7 +48,10 @@ final class ResyncTask implements AutoCloseable {
   private final NodeConfig config;
   private volatile ResyncReply state = ResyncReply.getDefaultInstance();
 
-  /** The time of the last resync request, including progress queries. */
+  /**
+   * The time of the last request to resync (replace) this node's data, including requests that
+   * only ask for progress.
+   */
   private volatile long lastRequestNanos;
 
   /**
@@ -62,9 +65,10 @@ final class ResyncTask implements AutoCloseable {
   private @Nullable Thread thread;
 
   /**
-   * Creates an idle task.
+   * Creates the task that replaces this node's data on request. It is idle until the first
+   * request.
    *
-   * @param group supplies this node's open group, if any
+   * @param group supplies this node's open Raft group, if any
    */
   ResyncTask(Supplier<Optional<Group>> group, DataDirectory directory, NodeConfig config) {
     this.group = group;
@@ -162,12 +166,15 @@ final class ResyncTask implements AutoCloseable {
         for (long remaining = remainingNanos(); remaining > 0; remaining = remainingNanos()) {
           TimeUnit.NANOSECONDS.sleep(remaining);
         }
-        if (directory.formerGroup().isEmpty()) { // otherwise a restore is using it
+        // If the node is in the middle of switching to a new primary, the restore has begun and
+        // still needs the downloaded backup.
+        if (directory.formerGroup().isEmpty()) {
           directory.groupDirectory(groupId).discardRestored();
         }
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // a new copy started, or shutdown
+      // The wait was interrupted because a new download started or the node is shutting down.
+      Thread.currentThread().interrupt();
     } catch (IOException e) {
       LOG.warn("cannot delete the unused local copy of a backup", e);
     }

@@ -17,7 +17,8 @@ public final class Version {
         git.load(file);
       }
     } catch (IOException e) {
-      // Treat this like a build from a source archive, which has no git.properties.
+      // The version is informational, so treat an unreadable git.properties like a missing one, as
+      // in a build from a source archive.
     }
     String release = git.getProperty("git.build.version", "unknown");
     String commit = git.getProperty("git.commit.id.abbrev", "");

@@ -70,7 +70,10 @@ public sealed interface CommitPolicy
     return Concern.getDefaultInstance();
   }
 
-  /** Returns whether the leader acknowledges unconditional puts before they commit. */
+  /**
+   * Returns whether the leader acknowledges unconditional puts after its own fsync, before they
+   * commit. This is the case in async mode with automatic failover.
+   */
   default boolean acknowledgesEarly() {
     return false;
   }

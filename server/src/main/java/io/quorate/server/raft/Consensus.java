@@ -67,7 +67,10 @@ public interface Consensus {
 
   Membership membership();
 
-  /** Returns the in-sync set in primary-replica mode, or empty if the group commits by majority. */
+  /**
+   * Returns the in-sync set (the primary and the replicas that count toward its write quorum), or
+   * empty if a Raft majority commits entries instead.
+   */
   default Optional<ReplicaSet> replicas() {
     return Optional.empty();
   }

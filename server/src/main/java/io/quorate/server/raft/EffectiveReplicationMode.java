@@ -17,7 +17,8 @@ import java.util.Optional;
  */
 public record EffectiveReplicationMode(String name, int syncQuorum) {
   /**
-   * Determines the effective mode from the configuration and the cluster's state.
+   * Determines the replication mode to enforce from this node's configuration and the cluster's
+   * state.
    *
    * @param recorded the in-sync set that the cluster has recorded, or empty if there is none yet
    */

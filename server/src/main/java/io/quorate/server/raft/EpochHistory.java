@@ -183,7 +183,10 @@ public record EpochHistory(
     return ancestors;
   }
 
-  /** Returns the last entry of the log that this epoch started from. */
+  /**
+   * Returns the position of the last log entry that this epoch (the tenure of a primary) inherited
+   * from the previous one.
+   */
   public TermIndex startPosition() {
     return ancestors.getLast().end();
   }
@@ -226,8 +229,8 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether the entry at this position belongs to this epoch or carried over from an
-   * ancestor.
+   * Returns whether the log entry at this position was written in this epoch (the tenure of a
+   * primary), or was carried over from an earlier epoch.
    */
   public boolean containsEntry(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
@@ -251,10 +254,13 @@ public record EpochHistory(
             i + 1 < ancestors.size()
                 ? ancestors.get(i + 1)
                 : new Ancestor(id, founding.epoch(), 0, 0, founding.forced(), restored);
+        // The entry may have been committed if it carried over into the next epoch, or if that
+        // epoch did not start with a lossless promotion. A next epoch with a lower number means
+        // that a restore reordered the ancestors (see ancestorsUpTo).
         return position.compareTo(ancestors.get(i).end()) <= 0
             || next.forced
             || next.restored
-            || next.epoch < epoch; // a restore reordered the ancestors; see ancestorsUpTo
+            || next.epoch < epoch;
       }
     }
     return false;
@@ -301,14 +307,20 @@ public record EpochHistory(
             .allMatch(ancestor -> !ancestor.forced && ancestor.epoch < first.epoch);
   }
 
-  /** Returns this epoch and those of its ancestors that the other history does not contain. */
+  /**
+   * Returns this epoch (the tenure of a primary) and the earlier epochs that it descends from,
+   * leaving out those that the other history also contains.
+   */
   private Stream<Ancestor> epochsNotIn(EpochHistory other) {
     return Stream.concat(
         ancestors.stream().filter(ancestor -> !other.hasAncestor(ancestor)),
         Stream.of(new Ancestor(id, founding.epoch(), 0, 0, founding.forced())));
   }
 
-  /** Returns whether the given epoch is this epoch or one of its ancestors. */
+  /**
+   * Returns whether the ID identifies this epoch (the tenure of a primary) or an earlier epoch
+   * that it descends from.
+   */
   public boolean includes(String epochId) {
     return id.equals(epochId) || minEndSince(epochId).isPresent();
   }

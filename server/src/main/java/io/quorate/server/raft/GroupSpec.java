@@ -49,7 +49,10 @@ public record GroupSpec(
     return lineage == null ? groupId : lineage.id();
   }
 
-  /** A member of the group. Its {@code id} is the UUID of its data directory. */
+  /**
+   * A member of the Raft group. Its {@code id} is the UUID that identifies the member's data
+   * directory.
+   */
   public record Member(
       String id, String name, String grpc, String raft, String http, boolean voter) {
     public static Member of(PeerAddress peer, boolean voter) {
@@ -61,7 +64,10 @@ public record GroupSpec(
     }
   }
 
-  /** Returns a copy of this group with the given current membership. */
+  /**
+   * Returns a copy of this Raft group specification whose members are taken from the given Raft
+   * configuration.
+   */
   public GroupSpec with(Membership membership) {
     return with(
         membership.peers().stream()
@@ -126,7 +132,7 @@ public record GroupSpec(
     return new GroupSpec(groupId, epoch, members, lineage);
   }
 
-  /** Returns the group for the first epoch of a new cluster. */
+  /** Returns the specification of the Raft group with which a new cluster starts. */
   public static GroupSpec bootstrap(String groupId, List<PeerAddress> voters) {
     return new GroupSpec(groupId, 1, voters.stream().map(voter -> Member.of(voter, true)).toList());
   }

@@ -143,7 +143,10 @@ public final class LeaderHistory {
             .toList();
   }
 
-  /** Samples this node's role and updates the timestamps. Called every {@link Ticker#TICK}. */
+  /**
+   * Samples this node's Raft role in order to record when each phase of an election began. Called
+   * every {@link Ticker#TICK}.
+   */
   public synchronized void poll() {
     Leadership now = replicator.leadership();
     recordEndOfLeadership(now.isLeader() ? now.term() : 0);

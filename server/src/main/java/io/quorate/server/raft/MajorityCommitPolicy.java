@@ -1,6 +1,9 @@
 package io.quorate.server.raft;
 
-/** The policy of consensus mode, in which a write waits for a majority of the voters. */
+/**
+ * The commit policy of consensus mode (standard Raft), in which a write commits once a majority of
+ * the voters have stored it.
+ */
 public enum MajorityCommitPolicy implements CommitPolicy {
   INSTANCE
 }

@@ -38,8 +38,8 @@ public final class QuorumCalculator {
   }
 
   /**
-   * Returns whether an entry that these members have persisted may be applied, read and
-   * acknowledged.
+   * Returns whether the members that have persisted a log entry form a write quorum, so that the
+   * entry may be applied, read and acknowledged.
    */
   public static boolean meetsWriteQuorum(ReplicaSet current, Set<String> persistedOn) {
     NodeNumbers numbers = new NodeNumbers(List.of(current));
@@ -208,9 +208,10 @@ public final class QuorumCalculator {
     private final List<String> members;
 
     NodeNumbers(List<ReplicaSet> sets) {
+      // Reject an empty list, because any set of members would then count as a quorum.
       if (sets.isEmpty()) {
         throw new IllegalArgumentException(
-            "at least one in-sync set is required"); // any set would be a quorum
+            "at least one in-sync set is required");
       }
       members = sets.stream().flatMap(set -> set.members().stream()).distinct().sorted().toList();
       if (members.size() >= Long.SIZE) {

@@ -103,7 +103,8 @@ final class QuorumRules {
   // ---- Rules for the primary ----
 
   /**
-   * Returns whether an entry that these nodes have persisted may be applied, read and acknowledged.
+   * Returns whether the nodes that have persisted a log entry form a write quorum, so that the
+   * entry may be applied, read and acknowledged.
    */
   static boolean meetsWriteQuorum(Configuration config, long fsynced) {
     return has(fsynced, config.primary)
@@ -219,7 +220,10 @@ final class QuorumRules {
             || theirEpochs.stream().anyMatch(EpochStart::forced));
   }
 
-  /** Returns the length of the common prefix of two histories. */
+  /**
+   * Returns how many leader terms two logs have in common, counting from the oldest term up to the
+   * point where the logs diverge.
+   */
   private static int commonPrefixLength(List<TermStart> mine, List<TermStart> theirs) {
     int i = 0;
     while (i < mine.size() && i < theirs.size() && mine.get(i).equals(theirs.get(i))) {

@@ -41,7 +41,10 @@ public final class ReplicationTracker {
     advanceListener = listener;
   }
 
-  /** The progress of one follower, as observed by the log appender that replicates to it. */
+  /**
+   * The replication progress of one follower, as observed by the leader thread that sends log
+   * entries to it.
+   */
   public static final class Member {
     private final String peer;
     private long fsynced = -1;

@@ -7,7 +7,10 @@ import java.util.Set;
  * their leader. Implementations are thread-safe and never block.
  */
 public interface SyncQuorum {
-  /** Requires nothing beyond the Raft majority. */
+  /**
+   * The quorum for replication modes in which a write needs only the Raft majority and no
+   * additional replicas.
+   */
   SyncQuorum NONE =
       new SyncQuorum() {
         @Override

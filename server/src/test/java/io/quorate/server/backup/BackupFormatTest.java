@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pins the JSON field names in a backup repository, which are derived from record components. */
+/**
+ * Guards the JSON field names in a backup repository. They are derived from record components, so
+ * renaming a component would change the stored format.
+ */
 class BackupFormatTest {
   @Test
   void roundTripsEveryFieldOfAManifest() throws IOException {

@@ -26,11 +26,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Drives the scheduler one poll at a time, with a clock that the test controls. */
+/**
+ * Tests the backup scheduler by running one poll at a time, with a clock that the test controls.
+ */
 class BackupSchedulerPollTest {
   private static final Duration INTERVAL = Duration.ofHours(6);
 
-  /** The scheduler's calls to the repository, such as "list objects/". */
+  /** The calls that the scheduler has made to the backup repository, such as "list objects/". */
   private final List<String> calls = new ArrayList<>();
 
   @TempDir Path temp;

@@ -570,8 +570,9 @@ class BackupStoreTest {
   void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
     backup();
     Set<String> stored = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
+    // Delete the manifest, so that the stored objects appear to belong to an unfinished backup.
     Files.delete(
-        repositoryDir.resolve(backups.list().getFirst().name())); // simulate an unfinished backup
+        repositoryDir.resolve(backups.list().getFirst().name()));
     var guarded =
         (Repository)
             Proxy.newProxyInstance(

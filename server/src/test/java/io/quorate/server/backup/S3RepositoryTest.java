@@ -82,7 +82,7 @@ class S3RepositoryTest {
    */
   private final AtomicInteger failuresLeft = new AtomicInteger();
 
-  /** The number of upcoming requests that get no response. */
+  /** The number of upcoming requests that the fake S3 server leaves unanswered. */
   private final AtomicInteger unanswered = new AtomicInteger();
 
   /** The number of upcoming responses that stall midway while their connection stays open. */
@@ -144,7 +144,8 @@ class S3RepositoryTest {
         exchange.sendResponseHeaders(503, -1);
       } else if (failureNumber > 0) {
         exchange.sendResponseHeaders(200, 1000);
-        exchange.getResponseBody().write(new byte[500]); // truncated body
+        // Send only half of the announced length to simulate a truncated response.
+        exchange.getResponseBody().write(new byte[500]);
       } else if ((exchange.getRequestMethod() + " " + name).matches(denied)) {
         exchange.sendResponseHeaders(403, -1);
       } else if (query.contains("upload")) {
@@ -503,7 +504,7 @@ class S3RepositoryTest {
     return new BackupJob(backups, node).run(node.asSource()).backup();
   }
 
-  /** Opens the same bucket independently, as another process would. */
+  /** Opens a separate backup store on the same S3 bucket, as another process would. */
   private BackupStore openStore() {
     return new BackupStore(repository(Duration.ofSeconds(5)), ProgressListener.NONE);
   }

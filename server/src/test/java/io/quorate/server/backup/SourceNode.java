@@ -93,7 +93,7 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
     put(List.of(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value))));
   }
 
-  /** Applies the puts as a single log entry. */
+  /** Applies the put operations to this node's storage engine as a single log entry. */
   void put(List<KvOperation.Put> puts) {
     long index = Math.max(0, engine.applied().index()) + 1;
     engine.apply(

@@ -40,16 +40,16 @@ public final class FakeReplicator implements Replicator {
   /** Every requested configuration change, in order, formatted as "voters | learners" by name. */
   public final List<String> changes = new CopyOnWriteArrayList<>();
 
-  /** The longest timeout passed to a leadership transfer. */
+  /** The longest timeout that any caller has requested for a leadership transfer. */
   public volatile Duration longestTransfer = Duration.ZERO;
 
-  /** The target IDs of all leadership transfers, in order. */
+  /** The ID of the target node of each requested leadership transfer, in order. */
   public final List<String> transfers = new CopyOnWriteArrayList<>();
 
   public final Map<String, Long> matchIndexes = new ConcurrentHashMap<>();
   public final Map<String, Duration> lastReplyAges = new ConcurrentHashMap<>();
 
-  /** The voters that reject a leadership transfer. */
+  /** The voters that refuse to become the leader when leadership is transferred to them. */
   public final Set<String> rejectingTargets = ConcurrentHashMap.newKeySet();
 
   /** The simulated outcomes of failed leadership transfers, keyed by target ID. */
@@ -70,10 +70,10 @@ public final class FakeReplicator implements Replicator {
   /** The time since this node last heard from its leader. */
   public volatile Duration leaderContactAge = Duration.ZERO;
 
-  /** Whether the group has a primary even if no in-sync set is recorded. */
+  /** Whether to simulate primary-replica mode even while {@link #replicas} is null. */
   public volatile boolean hasPrimary;
 
-  /** The in-sync set, or null if the group has no primary. */
+  /** The members that are in sync with the primary, or null if the cluster has no primary. */
   public volatile @Nullable ReplicaSet replicas;
 
   public volatile @Nullable ReplicaSet nextReplicas;
@@ -139,7 +139,10 @@ public final class FakeReplicator implements Replicator {
     return members(Stream.of(names).map(FakeReplicator::peer).toList(), List.of());
   }
 
-  /** Sets a joint configuration with the given new and old voters. */
+  /**
+   * Simulates a Raft membership change in progress (joint consensus) with the given new and old
+   * voters.
+   */
   public FakeReplicator joint(Set<String> voters, Set<String> previous) {
     membership =
         new Membership(
@@ -167,7 +170,7 @@ public final class FakeReplicator implements Replicator {
     return this;
   }
 
-  /** Marks the peers as responsive and fully caught up. */
+  /** Makes the given peers appear responsive and fully caught up with the leader's log. */
   public FakeReplicator caughtUp(String... ids) {
     for (String id : ids) {
       lastReplyAges.put(id, RECENT);

@@ -241,7 +241,9 @@ class NodeConfigTest {
   @ParameterizedTest
   @EnumSource(Preset.class)
   void everyPresetCanReadTheLargestLogEntry(Preset preset) {
-    int largestEntryBytes = 2 << 20; // the limit was configurable before 0.2.0
+    // The entry size limit was configurable before version 0.2.0, so an existing log may contain
+    // entries of this size.
+    int largestEntryBytes = 2 << 20;
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
     assertTrue(
         largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));

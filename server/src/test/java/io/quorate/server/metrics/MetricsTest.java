@@ -289,7 +289,7 @@ class MetricsTest {
         () -> "in\n" + text.lines().filter(it -> it.startsWith("quorate")).toList());
   }
 
-  /** A fake that implements only the methods that the gauges call. */
+  /** A fake Raft layer that implements only the methods that the metric gauges call. */
   private static final class FakeRaft implements Consensus, StateAccess {
     volatile Leadership leadership = new Leadership(Role.LEADER, 3, "id-1", true);
 

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which commit policy a node selects in each replication mode. */
+/**
+ * Tests which commit policy (the rules for committing and acknowledging a write) a node selects in
+ * each replication mode.
+ */
 class CommitPolicyTest {
   private final FakeReplicator raft = new FakeReplicator("a");
 

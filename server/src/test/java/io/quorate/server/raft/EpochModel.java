@@ -49,7 +49,9 @@ final class EpochModel {
   private final ModelLog empty;
   private final ModelDecisions decisions;
   final ModelInvariants invariants;
-  private final Set<Long> recovered = new HashSet<>(); // hashes of the nodes' logs
+  // These hashes identify the combinations of node logs that were already checked for
+  // recoverability, so that each is checked only once.
+  private final Set<Long> recovered = new HashSet<>();
   private final Set<List<ModelLog>> resolved = new HashSet<>();
 
   EpochModel(ModelScenario scenario, InjectedBug bug) {
@@ -192,7 +194,8 @@ final class EpochModel {
     Node self = state.nodes[p];
     ModelLog replicated = decisions.replicatedPrefix(self, p);
     if (replicated == self.log()) {
-      state.nodes[p] = self.serve(); // its entire initial log has reached the write quorum
+      // The primary may start serving, because its entire log has reached the write quorum.
+      state.nodes[p] = self.serve();
     }
     Epoch epoch = state.epochs[self.promised()];
     if (replicated.length > epoch.replicated().length) {

@@ -48,7 +48,10 @@ class EpochModelTest {
     return search.states();
   }
 
-  /** Random walks cover scenarios that are far too large for an exhaustive search. */
+  /**
+   * Checks the invariants on random sequences of events, in scenarios that are far too large for an
+   * exhaustive search.
+   */
   @Test
   void satisfiesTheInvariantsOnRandomWalks() {
     long seed = Long.getLong("quorate.seed", System.nanoTime());

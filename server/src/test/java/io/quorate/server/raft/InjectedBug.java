@@ -45,7 +45,7 @@ enum InjectedBug {
   WATERMARK_TOO_EARLY(2, ModelScenario.of(4, 2, TWO, 1, 0, 1, 1, 0)),
   /** A rejoining member truncates its log and fetches the new epoch's entries in separate steps. */
   NON_ATOMIC_REJOIN(1, ModelScenario.of(3, 2, TWO, 1, 0, 1, 0, 0)),
-  /** A replica applies its entire log, ignoring the high watermark. */
+  /** A replica applies its entire log, including entries that have not reached the write quorum. */
   APPLY_ABOVE_WATERMARK(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /**
    * The primary sends the high watermark as an index without a term, so a replica may apply a
@@ -54,7 +54,7 @@ enum InjectedBug {
   WATERMARK_WITHOUT_TERM(5, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
   /** The primary serves a linearizable read without confirmation from the replicas. */
   UNCONFIRMED_READ(2, ModelScenario.of(3, 2, ONE, 1, 0, 0, 0, 0)),
-  /** A restarted primary serves reads immediately. */
+  /** A restarted primary serves reads before its log has reached the write quorum again. */
   READ_AFTER_RESTART(2, ModelScenario.of(3, 2, ONE, 1, 1, 0, 0, 0)),
   /**
    * A promotion is reported as lossless based only on the number of replicas that have stopped
@@ -79,7 +79,8 @@ enum InjectedBug {
   /** The number of the invariant in {@link ModelInvariants} that this bug violates. */
   final int invariant;
 
-  @SuppressWarnings("ImmutableEnumChecker") // its lists are immutable
+  // The suppression is safe, because the lists in a scenario are immutable.
+  @SuppressWarnings("ImmutableEnumChecker")
   final ModelScenario scenario;
 
   InjectedBug(int invariant, ModelScenario scenario) {

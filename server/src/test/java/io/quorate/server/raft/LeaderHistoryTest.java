@@ -63,7 +63,9 @@ class LeaderHistoryTest {
   @Test
   void ignoresASampleThatPairsTheOldLeaderWithTheNewTerm() {
     follow("b", 5);
-    raft.follow("b", 6); // the term is raised before the leader is cleared
+    // Ratis raises the term before it clears the leader, so the old leader can briefly appear with
+    // the new term.
+    raft.follow("b", 6);
     history.poll();
     assertEquals(new LeaderTerm(5, "b"), history.before(9));
     history.onLeaderReported(new LeaderTerm(7, "c"));

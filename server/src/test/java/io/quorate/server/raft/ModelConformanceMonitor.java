@@ -80,13 +80,16 @@ public final class ModelConformanceMonitor {
    */
   private record Sealed(ModelLog log, Epoch entered) {}
 
-  /** A promotion attempt and the epoch that it may start. */
+  /**
+   * A promotion attempt and the epoch (the tenure of a primary) that starts if the attempt
+   * succeeds.
+   */
   private final class Epoch {
     final int ballot = ballots.size();
     final Map<Node, Sealed> sealed = new LinkedHashMap<>();
     final Map<Node, ModelLog> onDisk = new HashMap<>();
 
-    /** The ids of this epoch's ancestors. */
+    /** The IDs of the earlier epochs whose log this epoch continues. */
     final Set<String> ancestorIds = new HashSet<>();
 
     boolean acceptsLoss;

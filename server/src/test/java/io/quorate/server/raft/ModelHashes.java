@@ -5,7 +5,8 @@ package io.quorate.server.raft;
  * for millions of states.
  */
 final class ModelHashes {
-  private long[] table = new long[1 << 12]; // 0 marks a free slot
+  // A slot that contains 0 is free.
+  private long[] table = new long[1 << 12];
   private int size;
 
   int size() {

@@ -22,15 +22,20 @@ final class ModelLog {
 
   static final Configuration WRITE = new Configuration(0, 0, 0, false);
 
-  final ModelLog before; // the empty log is its own predecessor
+  // This is the log without its last entry. The empty log refers to itself.
+  final ModelLog before;
   final int length;
-  final int ballot; // an index into the model's ballots
+  // This index into the list of ballots identifies the epoch of the last entry.
+  final int ballot;
   final boolean isConfiguration;
-  final Configuration configuration; // the last configuration in the log
-  final ModelLog epochStart; // the prefix through the last epoch's first entry
+  // This is the most recent membership and write quorum recorded in the log.
+  final Configuration configuration;
+  // This prefix of the log ends with the first entry of the latest epoch.
+  final ModelLog epochStart;
   final TermIndex position;
   final List<Configuration> inDoubt;
-  final Map<ModelLog, Integer> commonIndexCache = new HashMap<>(); // caches last common indexes
+  // The map caches the last index that this log shares with each other log.
+  final Map<ModelLog, Integer> commonIndexCache = new HashMap<>();
 
   private final int restarts;
   private final List<Ballot> ballots;

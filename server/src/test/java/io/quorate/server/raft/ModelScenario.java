@@ -71,7 +71,7 @@ record ModelScenario(
     }
   }
 
-  /** Returns the scenarios with fewer than 500,000 states each. */
+  /** Returns the scenarios in which the model has fewer than 500,000 reachable states. */
   static List<ModelScenario> small() {
     List<ModelScenario> list = new ArrayList<>();
     for (int members = 2; members <= 4; members++) {
@@ -88,7 +88,7 @@ record ModelScenario(
     return list;
   }
 
-  /** Returns the scenarios with up to 3.4 million states each. */
+  /** Returns the larger scenarios, in which the model has up to 3.4 million reachable states. */
   static List<ModelScenario> large() {
     List<ModelScenario> list = new ArrayList<>();
     for (int writeQuorum = 1; writeQuorum <= 4; writeQuorum++) {

@@ -77,9 +77,13 @@ final class ModelState {
   final Node[] nodes;
   final Epoch[] epochs;
   private final @Nullable ModelState before;
-  private final int actor; // the node that took the last step
-  private final Object[] description; // describes the last step
-  private int[] budgets; // the remaining budgets; shared with other states
+  // This is the number of the node whose step produced this state.
+  private final int actor;
+  // These values describe the step that produced this state, for use in a trace.
+  private final Object[] description;
+  // Each element counts how many more events of one kind, such as crashes, may occur. Other states
+  // share the array, so it must be copied before it is changed.
+  private int[] budgets;
 
   ModelState(Node[] nodes, Epoch[] epochs, int[] budgets) {
     this(nodes, epochs, budgets, null, 0);

@@ -172,7 +172,10 @@ class QuorumCalculatorTest {
         .collect(Collectors.toSet());
   }
 
-  /** Covers all groups of up to six members in which up to two members are added or removed. */
+  /**
+   * Checks that a promotion cannot overlook a leader that was elected after a membership change.
+   * Covers all clusters of up to six members in which up to two members are added or removed.
+   */
   @Test
   void noPromotionCanMissAnEpochThatStartsWithAnElection() {
     for (int before = 1; before < 1 << 6; before++) {

@@ -24,7 +24,7 @@ class QuorumRulesAgreementTest {
   private static final int EPOCHS = 6;
   private static final List<Set<String>> VOTERS = List.of(Set.of("p"));
 
-  /** An epoch and the log of its primary. */
+  /** An epoch (the tenure of one primary) and the log that its primary wrote. */
   private record Epoch(GroupSpec group, ModelLog log) {
     EpochHistory history() {
       return Objects.requireNonNull(group.lineage());

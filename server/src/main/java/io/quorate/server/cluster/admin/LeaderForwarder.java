@@ -55,7 +55,8 @@ final class LeaderForwarder {
     } catch (RequestException e) {
       var error = e.error();
       boolean unsent =
-          error.getNode().isEmpty() // no node name means that the error is local
+          // An error without a node name was raised locally, not returned by the leader.
+          error.getNode().isEmpty()
               && error.getCode() == ErrorCode.UNAVAILABLE
               && error.getOutcome() == Outcome.NOT_APPLIED;
       throw unsent

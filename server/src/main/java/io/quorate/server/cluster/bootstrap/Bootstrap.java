@@ -107,7 +107,8 @@ public final class Bootstrap {
         && state.inviter().isEmpty()
         && System.nanoTime() - listenDeadlineNanos < 0) {
       if (listenDeadlineNanos - System.nanoTime()
-          > HELLO_TIMEOUT.toNanos()) { // shorter waits are not logged
+          // Log the wait only if it is long enough for an operator to notice.
+          > HELLO_TIMEOUT.toNanos()) {
         reportWaiting(
             "the data directory is empty; waiting for an existing cluster to contact this node, and"
                 + " bootstrapping a new cluster if none does within membership.bootstrap_delay");

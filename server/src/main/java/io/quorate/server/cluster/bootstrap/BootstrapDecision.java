@@ -45,7 +45,7 @@ public sealed interface BootstrapDecision {
    */
   record Wait(String reason) implements BootstrapDecision {}
 
-  /** Startup fails because the configuration cannot work. */
+  /** The decision to abort startup, because the configuration cannot work. */
   record Fail(String reason) implements BootstrapDecision {}
 
   /**
@@ -72,7 +72,9 @@ public sealed interface BootstrapDecision {
       Identity other = reply.getValue().getSelf();
       String configured = profile.initialMembers().get(reply.getKey());
       if (configured == null) {
-        continue; // the inviting member's cluster name was checked earlier
+        // This reply is from a member that invited this node to join and is not in the
+        // configuration. Its cluster name was checked when the invitation arrived.
+        continue;
       }
       boolean nameless = profile.isNameless(reply.getKey());
       String description =
@@ -96,7 +98,8 @@ public sealed interface BootstrapDecision {
                 + "\"; correct the cluster or members setting");
       }
       if (nameless) {
-        continue; // a member configured only by address has no name to check
+        // The configuration lists this member only by address, so there is no name to compare.
+        continue;
       }
       if (!other.getName().equals(reply.getKey())) {
         return Optional.of(

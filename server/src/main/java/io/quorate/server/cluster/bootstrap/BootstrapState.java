@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * the package documentation.
  */
 public final class BootstrapState {
-  /** A Hello response, with the value of this node's logical clock when the request was sent. */
+  /**
+   * Another node's response to a Hello (discovery) request. The logical time at which the request
+   * was sent is kept so that outdated responses can be detected.
+   */
   record TimedReply(HelloReply reply, long sentAt) {}
 
   private final NodeProfile profile;

@@ -63,7 +63,10 @@ public final class DuplicateIdentityCheck {
         FORMER_ADDRESS_TIMEOUT);
   }
 
-  /** Returns the nodes that responded, and throws if one of them is a duplicate of this node. */
+  /**
+   * Sends a discovery request to each address and returns the identities of the nodes that
+   * responded. Throws if one of them is another process with this node's ID.
+   */
   private List<Identity> probe(Stream<String> addresses, Duration timeout) {
     List<CompletableFuture<Optional<HelloReply>>> pending =
         addresses

@@ -64,7 +64,8 @@ public final class DrainState implements AutoCloseable {
     try {
       leadershipTransfer.stepDown("drain", requestedBy, deadline);
     } catch (RequestException e) {
-      // The background task may have transferred leadership in the meantime.
+      // Report the failure only if this node is still the leader. The background retry task may
+      // have transferred leadership in the meantime.
       if (replicator.leadership().isLeader()) {
         throw e;
       }

@@ -13,7 +13,7 @@ public interface ElectionObservations {
   /** Returns the timings of the last election that this node won. */
   WonElection lastWonElection();
 
-  /** Returns the most recent known leader before the given term. */
+  /** Returns the most recent leader that this node knows of from before the given Raft term. */
   LeaderTerm leaderBefore(long term);
 
   /**

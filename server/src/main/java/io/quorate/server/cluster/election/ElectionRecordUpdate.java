@@ -23,7 +23,9 @@ final class ElectionRecordUpdate {
     return next(elections, leader.getTerm());
   }
 
-  /** Returns the first recorded election after the given term, if any. */
+  /**
+   * Returns the first election in the election history that follows the given Raft term, if any.
+   */
   static Optional<RecordElection> next(List<RecordElection> elections, long term) {
     return elections.stream()
         .filter(election -> election.term() > term)

@@ -89,7 +89,7 @@ public final class ElectionRecorder {
   private volatile long electedAtMs;
 
   /**
-   * Creates a recorder, which does nothing until it is started.
+   * Creates a recorder of leader elections, which does nothing until it is started.
    *
    * @param threads an executor whose tasks may block
    */
@@ -140,7 +140,9 @@ public final class ElectionRecorder {
           Deadline.after(ANNOUNCEMENT_GRACE));
     }
     LeaderFailureReport report = pendingReport.join();
-    LeaderTerm former = signals.leaderBefore(term); // the voters may know of a more recent leader
+    // Look up the previous leader again, because the voters' responses may have revealed a more
+    // recent one.
+    LeaderTerm former = signals.leaderBefore(term);
     RecordElection election =
         describe(
             former,

@@ -80,7 +80,8 @@ final class HookProcess {
   void kill(String reason) {
     if (process.isAlive()) {
       List<ProcessHandle> descendants = process.descendants().toList();
-      process.destroyForcibly(); // kill the shell first, so it starts no new child
+      // Kill the shell before its children, so that it cannot start new ones.
+      process.destroyForcibly();
       descendants.forEach(ProcessHandle::destroyForcibly);
       LOG.warn("{} was killed because {}", setting, reason);
     }

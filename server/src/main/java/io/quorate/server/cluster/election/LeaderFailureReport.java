@@ -33,7 +33,10 @@ public record LeaderFailureReport(Map<String, ProbeResult> probeResults, int vot
         .orElse(ProbeResult.UNKNOWN);
   }
 
-  /** Returns the number of voters that reported the given result. */
+  /**
+   * Returns the number of voters whose attempt to connect to the former leader had the given
+   * result.
+   */
   long count(ProbeResult result) {
     return probeResults.values().stream().filter(result::equals).count();
   }

@@ -17,7 +17,8 @@ final class LeaderTermListener {
   private long lastTerm;
 
   /**
-   * Creates a listener, which does nothing until it is started.
+   * Creates a notifier that invokes the callback whenever this node becomes the leader. It does
+   * nothing until it is started.
    *
    * @param callback the callback, which receives the term; must not block
    */

@@ -29,15 +29,24 @@ public final class LeadershipHooks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipHooks.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  /** The node's role at one instant. */
+  /**
+   * A sample of whether this node is the leader. Changes between samples determine when the
+   * operator's promotion and demotion commands run.
+   */
   public sealed interface Observation {
-    /** Another node is the leader, or this node has halted. */
+    /**
+     * Indicates that this node is certainly not the leader, because another node is or because
+     * this node has halted.
+     */
     Observation DEMOTED = new NotLeading(true);
 
     /** This node is not the leader and knows of no leader, for example during startup. */
     Observation UNDECIDED = new NotLeading(false);
 
-    /** Returns this node's current role in the given running group. */
+    /**
+     * Returns whether this node is currently the leader of the given Raft group, as an {@link
+     * Observation}.
+     */
     static Observation of(Consensus group) {
       CommitPolicy policy = group.commitPolicy();
       boolean hasPrimary = policy.hasPrimary();
@@ -120,7 +129,10 @@ public final class LeadershipHooks implements AutoCloseable {
     this.demotionPending = Files.exists(marker);
   }
 
-  /** Starts polling, unless neither hook is configured. */
+  /**
+   * Starts watching for leadership changes, unless neither an on_promotion nor an on_demotion
+   * command is configured.
+   */
   public void start() {
     if (!onPromotion.isEmpty() || !onDemotion.isEmpty()) {
       thread = new PeriodicTask("quorate-hooks", POLL_INTERVAL, () -> update(role.get()));
@@ -146,7 +158,9 @@ public final class LeadershipHooks implements AutoCloseable {
     if (promoted != null) {
       if (!(now instanceof Leading leading && leading.continues(promoted))) {
         demote();
-        return; // the role may have changed while the hook ran
+        // Wait for the next poll, because this node's role may have changed while the on_demotion
+        // command ran.
+        return;
       }
     } else if (demotionPending && now.equals(Observation.DEMOTED)) {
       demote();

@@ -49,10 +49,10 @@ public final class LeadershipLossReporter {
   private CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
 
   /**
-   * Creates a reporter.
+   * Creates a reporter that tells the next leader why this node lost leadership.
    *
    * @param recovered whether this node has, as far as it can tell, recovered from the stall that
-   *     cost it leadership
+   * cost it leadership
    */
   public LeadershipLossReporter(
       Replicator replicator,

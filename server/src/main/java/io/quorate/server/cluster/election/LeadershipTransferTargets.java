@@ -48,7 +48,10 @@ public final class LeadershipTransferTargets {
     this.probe = probe;
   }
 
-  /** The eligible voters, best first, and the reason why each remaining voter is not eligible. */
+  /**
+   * The voters that could take over leadership, best first, and the reason why each remaining
+   * voter could not.
+   */
   public record Candidates(List<PeerAddress> eligible, List<String> rejectionReasons) {
     public Candidates {
       eligible = List.copyOf(eligible);

@@ -34,12 +34,15 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
   private final Predicate<String> isWitness;
   private final StepDownAnnouncer publisher;
   private final PeriodicTask thread;
-  private long loggedTerm = -1; // accessed only by the polling thread
+  // The last term for which the leadership transfer was logged, so that retries are not logged
+  // again. Only the polling thread accesses this field.
+  private long loggedTerm = -1;
 
   /**
-   * Starts the polling thread.
+   * Starts a thread that transfers leadership away whenever this witness (a voter without data) is
+   * elected.
    *
-   * @param isWitness tests whether a member is also a witness
+   * @param isWitness tests whether another member is also a witness
    */
   public WitnessLeadershipTransfer(
       Replicator replicator, Predicate<String> isWitness, StepDownAnnouncer publisher) {

@@ -17,7 +17,10 @@ final class FailoverRateLimiter {
 
   private final Map<String, Start> lastStartByLeader = new HashMap<>();
 
-  /** Returns whether an election may start now, and if so records it as started. */
+  /**
+   * Returns whether the rate limit allows starting an election before the election timeout. If it
+   * does, the election is counted against the limit.
+   */
   boolean tryAcquire(String leader, long term, long incarnation, long nowNanos) {
     Start last = lastStartByLeader.get(leader);
     boolean allowed =

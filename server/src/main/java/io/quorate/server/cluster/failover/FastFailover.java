@@ -79,7 +79,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   /** The term in which the connection to each peer broke, keyed by peer ID. */
   private final Map<String, Long> disconnectTerms = new ConcurrentHashMap<>();
 
-  // Accessed only by the events thread.
+  // The following fields need no lock, because only the failover thread accesses them.
   private final LeaderSuspicionTracker suspicions = new LeaderSuspicionTracker();
   private final FailoverRateLimiter damper = new FailoverRateLimiter();
   private FirstDetection firstDetection = new FirstDetection("", 0, false);
@@ -100,7 +100,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       int priority,
       Logger log) {
     this.log = log;
-    events.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // after close
+    // Silently drop the events that arrive after the executor has been shut down.
+    events.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     this.replicator = replicator;
     this.electionControl = electionControl;
     this.connections = connections;
@@ -155,7 +156,10 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     }
   }
 
-  /** Probes the peer, because a broken connection does not prove that its process has exited. */
+  /**
+   * Checks whether a disconnected peer is still running, because a broken connection does not
+   * prove that its process has exited.
+   */
   @Override
   public void onPeerDown(String peer) {
     disconnectTerms.put(peer, replicator.leadership().term());
@@ -253,7 +257,9 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                   report.getResigned()));
           if (!suspicions.contains(
               replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
-            probeAsync(report.getLeader()); // this node may not have noticed the failure
+            // Check the leader's process now, because this node may not have noticed the failure
+            // yet.
+            probeAsync(report.getLeader());
           }
           evaluate(report.getLeader(), report.getTerm());
         });
@@ -296,7 +302,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       return;
     }
     boolean started = electionControl.start(leader, term);
-    // Build the message after starting the election: the first format call takes milliseconds.
+    // Build the log message only after starting the election, because the first string formatting
+    // call in a JVM takes milliseconds.
     String reason =
         "%s, as %d voters %s"
             .formatted(

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** The state of another node's process, as inferred from an attempt to connect to its gRPC port. */
 public enum ProbeResult {
-  /** The process responds. */
+  /** The other node's process is running and responded to the connection attempt. */
   ALIVE,
   /** The process has exited: the connection was refused, or a different process responded. */
   GONE,
@@ -15,7 +15,10 @@ public enum ProbeResult {
    * path to it.
    */
   UNREACHABLE,
-  /** The peer has never responded to this node, or its address is unknown. */
+  /**
+   * The state of the peer's process is unknown, because the peer has never responded to this node
+   * or its address is unknown.
+   */
   UNKNOWN;
 
   public String wireName() {

@@ -40,7 +40,9 @@ final class ProcessProbe {
     try {
       for (InetAddress ip : InetAddress.getAllByName(hostAndPort.getHost())) {
         result = of(new InetSocketAddress(ip, hostAndPort.getPort()));
-        if (result != ProbeResult.GONE) { // the peer may listen on only one of its IPs
+        // If the connection was refused, try the host's next IP address, because the peer may
+        // listen on only one of them.
+        if (result != ProbeResult.GONE) {
           return result;
         }
       }

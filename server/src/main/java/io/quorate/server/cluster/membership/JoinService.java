@@ -171,7 +171,10 @@ public final class JoinService {
     }
   }
 
-  /** Describes the nodes that recently tried to replace a member and had to wait. Thread-safe. */
+  /**
+   * Returns a status message for each new node that recently tried to replace a member of the same
+   * name and had to wait. Thread-safe.
+   */
   public List<String> waitingReplacements() {
     waiting.values().removeIf(node -> !node.expiry().remaining().isPositive());
     return waiting.values().stream().map(WaitingReplacement::description).sorted().toList();

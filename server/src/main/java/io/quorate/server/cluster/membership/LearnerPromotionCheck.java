@@ -24,7 +24,10 @@ final class LearnerPromotionCheck {
     record Deferred(String reason) implements Verdict {}
   }
 
-  /** Checks on the leader whether the learner can be promoted now. Blocks for up to two seconds. */
+  /**
+   * Checks whether the learner can be promoted to voter now. Runs on the leader and blocks for up
+   * to two seconds.
+   */
   static Verdict of(Membership membership, String learner, PeerHealth health) {
     Optional<PeerAddress> found =
         membership.peer(learner).filter(peer -> membership.learners().contains(peer.id()));

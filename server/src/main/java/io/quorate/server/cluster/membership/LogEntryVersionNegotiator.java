@@ -28,13 +28,16 @@ final class LogEntryVersionNegotiator {
     this.versions = versions;
   }
 
-  /** Returns the newest log entry version that the node supports. */
+  /** Returns the newest log entry format version that the given node supports. */
   static int supportedVersion(Identity node) {
     // A node that supports only log entry version 1 leaves this field unset.
     return Math.max(1, node.getEntryVersion());
   }
 
-  /** Returns the log entry version that every member of this group must support. */
+  /**
+   * Returns the log entry format version that is in use, which every member must therefore
+   * support.
+   */
   int requiredVersion() {
     return versions.usable();
   }
@@ -49,8 +52,9 @@ final class LogEntryVersionNegotiator {
   }
 
   /**
-   * Queries the members and updates the usable entry version. Called periodically on the leader.
-   * Blocks for up to one second per member.
+   * Asks the members which log entry format versions they support, and updates the version that
+   * the leader may write. Called periodically on the leader. Blocks for up to one second per
+   * member.
    */
   void poll() {
     if (versions.usable() >= Entry.VERSION) {

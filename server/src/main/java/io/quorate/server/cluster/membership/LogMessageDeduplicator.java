@@ -12,10 +12,14 @@ import java.util.regex.Pattern;
 public final class LogMessageDeduplicator {
   static final int MAX_SUBJECTS = 100;
 
-  /** Matches runs of digits, including those within IDs. */
+  /**
+   * Matches runs of digits, including those within IDs. They are ignored when log messages are
+   * compared for repeats.
+   */
   private static final Pattern DIGITS = Pattern.compile("\\d+");
 
-  private final Map<String, String> lastMessages = // guarded by this
+  // This map holds the last log message about each subject. It is guarded by this object's monitor.
+  private final Map<String, String> lastMessages =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
@@ -36,7 +40,10 @@ public final class LogMessageDeduplicator {
     return !normalized.equals(before);
   }
 
-  /** Forgets the subject's last message, so that the next one is logged. */
+  /**
+   * Forgets the last log message about the subject, so that the next one is not suppressed as a
+   * repeat.
+   */
   synchronized void forget(String subject) {
     lastMessages.remove(subject);
   }

@@ -113,7 +113,10 @@ public final class MemberRegistrar {
     return known.intendedRole().equals(WITNESS) == peer.getIntendedRole().equals(WITNESS);
   }
 
-  /** Proposes a registry entry for the peer with the given intended role. */
+  /**
+   * Proposes a log entry that registers the peer as a cluster member with the given intended role
+   * (voter, learner or witness).
+   */
   CompletableFuture<AppliedCommand> register(Identity peer, String intended) {
     return proposals.propose(
         new RegisterNode(
@@ -175,7 +178,9 @@ public final class MemberRegistrar {
         .map(entry -> proposals.propose(with(entry, intended, entry.joining())));
   }
 
-  /** Rejects a role change for a witness. */
+  /**
+   * Throws if the member is a witness. A witness stores no data, so its role cannot be changed.
+   */
   void requireNotWitness(String id) {
     if (isWitness(id)) {
       throw RequestException.refused(
@@ -215,7 +220,9 @@ public final class MemberRegistrar {
   }
 
   boolean isIntendedVoter(String id) {
-    return !replicator.commitPolicy().hasPrimary() // a primary's replicas never vote
+    // If the cluster has an appointed primary, its replicas never vote, regardless of their
+    // registered role.
+    return !replicator.commitPolicy().hasPrimary()
         && entry(id)
             .filter(entry -> List.of("voter", WITNESS).contains(entry.intendedRole()))
             .isPresent();

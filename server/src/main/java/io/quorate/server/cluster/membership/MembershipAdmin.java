@@ -134,7 +134,9 @@ public final class MembershipAdmin {
     MembershipChanger.requireLeader(replicator);
     requireVotingReplicas();
     setIntendedRole(peer.id(), "voter", deadline);
-    var _ = awaitCaughtUp(peer.id(), deadline); // on timeout, promoteNow reports the reason
+    // A timeout can be ignored here, because promoteNow then reports why the learner cannot be
+    // promoted.
+    var _ = awaitCaughtUp(peer.id(), deadline);
     reconciler.promoteNow(peer.id(), deadline);
     return reply(peer.name(), start, peer.name() + " is a voter");
   }

@@ -40,7 +40,7 @@ public final class MembershipChanger {
       learners = List.copyOf(learners);
     }
 
-    /** Returns the current configuration without the given peers. */
+    /** Returns the current Raft configuration (voters and learners) without the given peers. */
     static Target without(Membership membership, Set<String> excluded) {
       return new Target(
           peers(membership, membership.voters(), excluded),

@@ -106,7 +106,10 @@ public final class MembershipReconciler implements AutoCloseable {
     thread.start();
   }
 
-  /** Schedules a peer to be added as a learner once it has started. */
+  /**
+   * Schedules a new peer to be added to the Raft configuration as a learner once the peer has
+   * started.
+   */
   void expect(PeerAddress peer) {
     expected.put(peer.id(), new Expected(peer, Deadline.after(JOIN_TIMEOUT)));
     wakeup.signal();
@@ -124,7 +127,8 @@ public final class MembershipReconciler implements AutoCloseable {
         LOG.debug("membership reconciliation was interrupted: {}", e.getMessage());
         busy = true;
       } catch (StorageException e) {
-        // This is not a membership problem; the component that writes to the disk reports it.
+        // A storage error is not a membership problem, so only warn about it. The component that
+        // writes to the disk reports the failure itself.
         if (logDeduplicator.shouldLog(THIS_NODE, e.toString())) {
           LOG.warn(
               "cannot reconcile the membership because of a storage error: {}", e.getMessage());
@@ -138,7 +142,10 @@ public final class MembershipReconciler implements AutoCloseable {
     }
   }
 
-  /** Runs one reconciliation round and returns whether work remains. */
+  /**
+   * Runs one round of bringing the Raft configuration in line with the registered members. Returns
+   * whether work remains.
+   */
   boolean tick() {
     boolean busy = !registration.syncOwnEntry();
     if (!replicator.leadership().ready()) {
@@ -178,7 +185,7 @@ public final class MembershipReconciler implements AutoCloseable {
     }
   }
 
-  /** Clears the backoff state of peers that no longer have a pending change. */
+  /** Clears the retry backoff of peers that no longer have a pending membership change. */
   private void pruneBackoff() {
     Membership membership = replicator.membership();
     for (String id : backoff.reasons().keySet()) {
@@ -229,7 +236,8 @@ public final class MembershipReconciler implements AutoCloseable {
       clearPending(id);
     } catch (RequestException e) {
       if (!replicator.leadership().ready()) {
-        throw e; // this node is no longer the leader
+        // This node is no longer the leader, so abort the round instead of scheduling a retry.
+        throw e;
       }
       String reason = e.error().getMessage();
       backoff.recordFailure(id, reason);
@@ -256,7 +264,7 @@ public final class MembershipReconciler implements AutoCloseable {
     return backoff.reasons();
   }
 
-  /** Returns the log entry version that a new peer must support. */
+  /** Returns the log entry format version that a new peer must support in order to join. */
   int entryVersion() {
     return versionMonitor.requiredVersion();
   }
@@ -298,7 +306,7 @@ public final class MembershipReconciler implements AutoCloseable {
     return waiting;
   }
 
-  /** Tries to promote the learner and returns whether it is now a voter. */
+  /** Tries to promote the learner to voter, and returns whether it is a voter afterward. */
   private boolean promote(String learner) {
     String logPrefix =
         replicator.membership().nameOf(learner) + " has not been promoted to voter yet";
@@ -308,7 +316,8 @@ public final class MembershipReconciler implements AutoCloseable {
       logOnce(learner, logPrefix, reason);
       return false;
     }
-    // An operator may demote the learner while this thread waits for the reconfiguration lock.
+    // Check the learner's intended role again under the reconfiguration lock, because an operator
+    // may demote it while this thread waits for that lock.
     attempt(
         learner,
         logPrefix,

@@ -44,7 +44,8 @@ public final class OwnMembershipMonitor implements AutoCloseable {
   private final Thread thread = NodeThreads.virtual().name("admission").unstarted(this::run);
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
   private final Consumer<String> removalListener;
-  private boolean stopped; // accessed only by the monitor thread
+  // This flag need not be volatile, because only the monitor thread accesses it.
+  private boolean stopped;
 
   public OwnMembershipMonitor(
       NodeProfile profile,

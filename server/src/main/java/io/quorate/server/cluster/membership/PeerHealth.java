@@ -117,7 +117,7 @@ public final class PeerHealth {
     }
   }
 
-  /** Returns the subset of the given peers that are responsive. */
+  /** Returns those of the given peers that have recently responded to the leader. */
   public Set<String> responsivePeers(Iterable<String> ids) {
     Set<String> found = new HashSet<>();
     for (String id : ids) {

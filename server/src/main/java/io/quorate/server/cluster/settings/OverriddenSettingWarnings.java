@@ -38,11 +38,11 @@ public final class OverriddenSettingWarnings {
   private List<String> previous = List.of();
 
   /**
-   * Creates an instance.
+   * Creates a checker for settings that are configured on this node but overridden by the cluster.
    *
    * @param witness whether this node is a witness according to its data directory
    * @param writeQuorum the replication mode in effect, or empty in consensus mode
-   * @param replicated the replicated settings, or empty while the state is closed
+   * @param replicated the cluster-wide settings, or empty while the state machine is closed
    */
   public OverriddenSettingWarnings(
       NodeConfig config,
@@ -107,7 +107,8 @@ public final class OverriddenSettingWarnings {
   private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
     NodeConfig.Replication configured = config.replication();
     if (configured.mode() == ReplicationMode.CONSENSUS) {
-      // Semi-sync with automatic failover gives the guarantees of consensus mode.
+      // Suggest semi-sync mode if automatic failover is already enabled, because that combination
+      // gives the same guarantees as consensus mode.
       String command = effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on";
       if (!effective.getAutoFailover() || !effective.getMode().equals("semi-sync")) {
         check("replication.mode", "consensus", effective.getMode(), command, warnings);

@@ -46,7 +46,8 @@ public final class SettingsPublisher implements AutoCloseable {
   private Command.@Nullable Configure published;
 
   /**
-   * Starts the polling thread.
+   * Starts a thread that, while this node is the leader, keeps the cluster-wide settings equal to
+   * its configured values.
    *
    * @param desired supplies the desired settings; polled every second
    */

@@ -28,13 +28,13 @@ public final class PauseMonitor implements AutoCloseable {
   @GuardedBy("this")
   private final Deque<ProcessPause> pauses = new ArrayDeque<>();
 
-  // Accessed only by the polling thread.
+  // The next two fields need no lock, because only the polling thread accesses them.
   private long lastNanos;
   private long lastGcMillis;
   private volatile boolean closed;
 
   /**
-   * Creates a monitor and starts its thread.
+   * Creates a monitor that detects pauses of this process, and starts its thread.
    *
    * @param threshold the minimum delay that counts as a pause
    */
@@ -43,7 +43,7 @@ public final class PauseMonitor implements AutoCloseable {
     NodeThreads.platform().name("quorate-pauses").start(this::run);
   }
 
-  /** Creates a monitor without a thread, for tests that poll it directly. */
+  /** Creates a pause monitor without a background thread, so that tests can poll it directly. */
   PauseMonitor(Duration threshold, long nowNanos, LongSupplier gcMillis) {
     this.thresholdNanos = threshold.toNanos();
     this.gcMillis = gcMillis;

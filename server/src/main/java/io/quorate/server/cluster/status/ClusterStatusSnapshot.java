@@ -307,7 +307,10 @@ record ClusterStatusSnapshot(
     return ClusterStatusSummarizer.addTo(status);
   }
 
-  /** Returns the members' warnings, with one line for all members that have the same warning. */
+  /**
+   * Returns the members' warnings about their settings. Members that have the same warning share
+   * one line.
+   */
   private List<String> settingWarnings() {
     Map<String, Set<String>> nodesByWarning = new TreeMap<>();
     for (NodeStatus node : statuses.values()) {
@@ -451,9 +454,11 @@ record ClusterStatusSnapshot(
             .setLagEntries(entries)
             .setLagOperations(operations);
     if (NodeRole.of(reported) == NodeRole.WITNESS) {
-      status.clearLagOperations(); // a witness applies no operations
+      // A witness stores no data and applies no operations, so it has no lag in operations.
+      status.clearLagOperations();
     }
-    // A member that is behind, or that has no leader, keeps its own estimate of its lag.
+    // Report zero lag only for a member that has caught up with the leader. In all other cases,
+    // keep the member's own estimate.
     if (entries == 0 && leader().isPresent()) {
       status.setLagMs(0).setLagBytes(0).setCatchUpMs(0);
     }

@@ -35,10 +35,11 @@ public final class DiskFullPolicy {
   private int polls;
 
   /**
-   * Creates a policy that initially allows all writes.
+   * Creates the policy that rejects writes when too many voters have full disks. Initially, all
+   * writes are allowed.
    *
    * @param space supplies the free space on the local disk; members store the same data, so low
-   *     space here suggests that other disks may be full
+   * space here suggests that other disks may be full
    */
   public DiskFullPolicy(Replicator replicator, Supplier<DiskSpace> space) {
     this.replicator = replicator;
@@ -54,7 +55,8 @@ public final class DiskFullPolicy {
   }
 
   /**
-   * Re-evaluates the policy if a check is due. Called periodically, always by the same thread.
+   * Decides again whether full disks require rejecting writes, if a check is due. Called
+   * periodically, always by the same thread.
    *
    * @param status supplies the cluster status; may block briefly or throw
    */

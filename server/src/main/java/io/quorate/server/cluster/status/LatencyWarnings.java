@@ -24,7 +24,8 @@ final class LatencyWarnings {
       for (PeerConnectionStatus link : from.getPeerConnectionsList()) {
         nodes.stream()
             .filter(to -> to.getNodeId().equals(link.getPeerId()))
-            .filter(to -> from.getId().compareTo(to.getId()) < 0) // each pair once
+            // Compare the IDs so that each pair of nodes is reported only once.
+            .filter(to -> from.getId().compareTo(to.getId()) < 0)
             .filter(to -> !to.getRegion().isEmpty() && to.getRegion().equals(from.getRegion()))
             .filter(to -> link.getRoundTripUs() > MAX_ROUND_TRIP_US)
             .forEach(to -> warnings.add(warning(from, to, link.getRoundTripUs())));

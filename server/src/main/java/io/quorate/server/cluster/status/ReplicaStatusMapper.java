@@ -14,7 +14,9 @@ public final class ReplicaStatusMapper {
    */
   public static void merge(ReplicaStatus replica, NodeStatus.Builder status) {
     try {
-      status.mergeFrom(replica.toByteString()); // both messages use the same field numbers
+      // Merging the serialized bytes works because both protobuf messages use the same field
+      // numbers.
+      status.mergeFrom(replica.toByteString());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(e);
     }

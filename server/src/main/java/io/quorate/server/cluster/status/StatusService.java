@@ -128,7 +128,8 @@ public final class StatusService {
               .thenApply(Optional::of)
               .exceptionally(
                   failure -> {
-                    // thenApply wraps the failure, so it always has a cause.
+                    // The cause is never null here, because thenApply wraps every failure in a
+                    // CompletionException.
                     if (failure.getCause() instanceof RequestException rejection
                         && rejection.error().getCode() == ErrorCode.WRONG_CLUSTER) {
                       foreignNodes.put(peer.id(), rejection.error().getMessage());

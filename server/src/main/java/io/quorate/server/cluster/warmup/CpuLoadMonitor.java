@@ -14,7 +14,7 @@ final class CpuLoadMonitor {
   /** The utilization of all CPUs, from 0 to 1, at which the load becomes high. */
   static final double HIGH = 0.8;
 
-  /** The utilization below which the load is no longer considered high. */
+  /** The CPU utilization, from 0 to 1, below which a high load is considered to have ended. */
   static final double NO_LONGER_HIGH = 0.6;
 
   static final long INTERVAL_NANOS = 100_000_000;

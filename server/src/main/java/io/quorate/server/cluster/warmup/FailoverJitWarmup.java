@@ -162,7 +162,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
         write(leader);
         long term = leader.leadership().term();
         awaitConnections(group);
-        disconnect(leader); // the other members see this as a crash
+        // Simulate a leader crash by closing its connections, so that the other members elect a new
+        // leader.
+        disconnect(leader);
         WarmupMember next = awaitLeader(group, term);
         connect(leader);
         leader = next;
@@ -266,7 +268,10 @@ public final class FailoverJitWarmup implements AutoCloseable {
     }
   }
 
-  /** A read API that rejects all requests, because the warm-up only writes. */
+  /**
+   * A read API that rejects all requests. It is sufficient because the JIT warm-up sends only
+   * writes.
+   */
   private record NoReads() implements ReadApi {
     private static <T> CompletableFuture<T> none() {
       return CompletableFuture.failedFuture(

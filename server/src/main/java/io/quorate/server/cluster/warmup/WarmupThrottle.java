@@ -18,7 +18,7 @@ final class WarmupThrottle {
   private final CountDownLatch stopping;
 
   /**
-   * Creates a throttle.
+   * Creates a throttle that postpones the JIT warm-up while the CPUs are busy.
    *
    * @param busy whether the CPUs were busy since the previous call
    */
@@ -34,7 +34,8 @@ final class WarmupThrottle {
    */
   boolean await(Duration maxWait) throws InterruptedException {
     long begin = System.nanoTime();
-    boolean _ = busy.getAsBoolean(); // start a new measurement interval
+    // Discard the first reading. This call only starts a new interval for measuring the CPU load.
+    boolean _ = busy.getAsBoolean();
     do {
       if (stopping.await(SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
         return false;

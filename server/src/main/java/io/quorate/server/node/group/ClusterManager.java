@@ -227,7 +227,8 @@ final class ClusterManager implements AutoCloseable {
   private void onRemoved(String reason) {
     try {
       core.node.directory().markRemoved(reason);
-    } catch (UncheckedIOException e) { // the leader reports it again after a restart
+    } catch (UncheckedIOException e) {
+      // The failure is tolerable, because the leader reports the removal again after a restart.
       LOG.warn("failed to record this node's removal in its data directory", e);
     }
     core.state.retire(reason);

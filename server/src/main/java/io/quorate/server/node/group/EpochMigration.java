@@ -91,7 +91,9 @@ public final class EpochMigration {
               : joinEpoch(node, groupDirectory, former, next, history, resources);
       EpochLogMigration.prepare(groupDirectory.log(), next, end, isFirstPrimary);
     }
-    groupDirectory.discardRestored(); // already installed, or not needed
+    // Delete any backup that was downloaded for a restore. By now it has either been installed or
+    // is not needed.
+    groupDirectory.discardRestored();
   }
 
   /**

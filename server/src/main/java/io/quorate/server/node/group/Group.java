@@ -77,10 +77,15 @@ public final class Group implements AutoCloseable {
           node.backups().get().ifPresent(status::setBackup);
         });
     core.metrics.backups(node.backups());
-    resources.add(core.dispatcher); // closed before the parts that handle its requests
+    // Add the peer request dispatcher last, so that it is closed before the components that handle
+    // its requests.
+    resources.add(core.dispatcher);
   }
 
-  /** Starts consensus and the group's background tasks. Blocks while the state is being opened. */
+  /**
+   * Starts the local Raft member and the background tasks. Blocks while the state machine's data
+   * is being opened.
+   */
   void start() throws IOException {
     core.replicator.start();
     cluster.start();
@@ -190,7 +195,7 @@ public final class Group implements AutoCloseable {
     storage.copyFrom(source);
   }
 
-  /** Permanently stops serving the local state. Later requests fail with the given reason. */
+  /** Permanently stops serving this node's data. Later requests fail with the given reason. */
   public void retire(String reason) {
     core.state.retire(reason);
   }
@@ -240,7 +245,7 @@ public final class Group implements AutoCloseable {
     return core.isLeader();
   }
 
-  /** Returns the group specification with the current members. */
+  /** Returns the description of this Raft group, updated with its current members. */
   public GroupSpec spec() {
     return core.replicator.origin().with(core.replicator.membership());
   }

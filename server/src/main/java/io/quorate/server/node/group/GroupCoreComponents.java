@@ -238,7 +238,10 @@ final class GroupCoreComponents {
     return replicator.leadership().isLeader();
   }
 
-  /** Stops serving the local state because it is damaged, and advises the operator to resync. */
+  /**
+   * Stops serving this node's data because it is damaged, and advises the operator to replace it
+   * with another member's copy (a resync).
+   */
   void halt(String reason) {
     state.halt(reason + ". " + RaftMemberSupervisor.RESYNC_ADVICE);
   }

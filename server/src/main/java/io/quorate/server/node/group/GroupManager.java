@@ -16,7 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class GroupManager implements AutoCloseable {
   private final Map<String, Group> openGroups = new ConcurrentHashMap<>();
 
-  /** The resources of all groups, including groups that are still being opened. */
+  /**
+   * The closeable resources of all Raft groups on this node, including groups that are still being
+   * opened.
+   */
   private final CloseableStack allResources = new CloseableStack();
 
   /** The resources of the snapshot download, if any, for the Raft group that is being opened. */
@@ -42,7 +45,9 @@ public final class GroupManager implements AutoCloseable {
       download = resources.add(new CloseableStack());
       EpochMigration.migrate(node, spec, download);
       Group group = new Group(node, spec, resources);
-      node.ratis().start(); // if started earlier, it would reject appends
+      // Start the Ratis server only now, because it would reject the leader's appends while the
+      // Raft group was not ready.
+      node.ratis().start();
       group.start();
       openGroups.put(spec.groupId(), group);
       return group;
@@ -52,7 +57,7 @@ public final class GroupManager implements AutoCloseable {
     }
   }
 
-  /** Closes a group and keeps its files on disk. Does nothing if the group is not open. */
+  /** Closes a Raft group and keeps its files on disk. Does nothing if the group is not open. */
   public void close(String groupId) {
     Group group = openGroups.remove(groupId);
     if (group != null) {

@@ -31,9 +31,12 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   /** The reason reported for why a witness cannot become the primary. */
   static final String WITNESS_INELIGIBLE_REASON = "it is a witness and has no data";
 
-  /** Opens and closes the group, and connects it to the node's ports. */
+  /**
+   * Opens and closes this node's Raft group, and routes the requests from the node's network ports
+   * to it.
+   */
   public interface Lifecycle {
-    /** Returns the open group, or empty if no group is open. Thread-safe. */
+    /** Returns this node's Raft group, or empty if it is not open. Thread-safe. */
     Optional<Group> current();
 
     /**
@@ -189,7 +192,9 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     if (core != null
         && !(core.replicator.commitPolicy().hasRecordedPrimary()
             && core.replicator.epochs().seal())) {
-      leave(); // the group cannot be sealed while it is running
+      // The running Raft group cannot be made to stop accepting log entries for the promotion, so
+      // close it instead.
+      leave();
     }
   }
 

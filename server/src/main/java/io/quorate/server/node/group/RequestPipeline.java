@@ -118,7 +118,10 @@ final class RequestPipeline {
     return new KvApi(writes, core.witness ? new WitnessReadRejector(core.replicator) : reader);
   }
 
-  /** Returns the replication mode in effect, or empty in consensus mode. */
+  /**
+   * Returns the status of the primary-replica mode in effect, or empty if the cluster runs in Raft
+   * consensus mode.
+   */
   Optional<ReplicationModeStatus> writeQuorumStatus() {
     return core.replicator.commitPolicy().status();
   }

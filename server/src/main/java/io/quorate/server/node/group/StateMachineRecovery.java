@@ -52,7 +52,8 @@ public final class StateMachineRecovery
   private final StoreOptions options;
   private final CheckpointFetcher fetcher;
   private final String groupId;
-  private @Nullable Engine initialEngine; // opened at startup for the first get()
+  // This storage engine is opened at startup and handed to the first caller of get().
+  private @Nullable Engine initialEngine;
 
   private StateMachineRecovery(
       GroupDirectory groupDirectory,

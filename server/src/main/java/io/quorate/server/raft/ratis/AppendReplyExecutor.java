@@ -79,7 +79,10 @@ final class AppendReplyExecutor implements ClientInterceptor {
     private final Executor offloadExecutor;
     private final Consumer<Throwable> onFailure;
 
-    /** The number of callbacks that have been offloaded and have not finished yet. */
+    /**
+     * The number of gRPC callbacks that were handed to the thread pool and have not finished.
+     * While there are any, later callbacks must also use the pool to stay in order.
+     */
     private final AtomicInteger offloaded = new AtomicInteger();
 
     /**

@@ -65,8 +65,8 @@ final class CheckQuorum {
   }
 
   /**
-   * Re-evaluates contact with the majority. Called every few milliseconds, always from the same
-   * thread.
+   * Checks whether this node, if it is the leader, is still in contact with a majority of the
+   * voters. Called every few milliseconds, always from the same thread.
    */
   void poll(long nowNanos) {
     Leadership leadership = replicator.leadership();

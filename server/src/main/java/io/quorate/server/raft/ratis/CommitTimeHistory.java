@@ -30,7 +30,10 @@ final class CommitTimeHistory {
     this.nanoTime = nanoTime;
   }
 
-  /** Samples the commit index. Called every {@link Ticker#TICK}. */
+  /**
+   * Samples the Raft commit index, so that the commit time of a log entry can be estimated later.
+   * Called every {@link Ticker#TICK}.
+   */
   synchronized void poll() {
     long index = commitIndex.getAsLong();
     long now = nanoTime.getAsLong();

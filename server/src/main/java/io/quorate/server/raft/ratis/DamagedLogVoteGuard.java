@@ -108,8 +108,9 @@ final class DamagedLogVoteGuard implements ServerInterceptor {
       super(call);
     }
 
+    // The cast is safe, because the modified reply has the same type as the original.
     @Override
-    @SuppressWarnings("unchecked") // The reply keeps its type.
+    @SuppressWarnings("unchecked")
     public void sendMessage(R message) {
       if (deny && message instanceof RequestVoteReplyProto reply) {
         var denial = reply.toBuilder();

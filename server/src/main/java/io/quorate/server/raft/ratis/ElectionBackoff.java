@@ -76,8 +76,8 @@ final class ElectionBackoff {
   }
 
   /**
-   * Returns the current backoff multiplier. 1 means that the configured timeouts apply.
-   * Thread-safe.
+   * Returns the factor by which election timeouts are currently extended. 1 means that the
+   * configured timeouts apply. Thread-safe.
    */
   int multiplier() {
     return multiplier;

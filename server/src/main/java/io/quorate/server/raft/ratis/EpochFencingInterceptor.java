@@ -54,7 +54,9 @@ final class EpochFencingInterceptor implements ServerInterceptor {
     change(epoch, true);
   }
 
-  /** Starts accepting Raft requests from the leader of the given epoch. */
+  /**
+   * Starts accepting Raft requests from the leader of the given epoch (the tenure of a primary).
+   */
   void open(GroupSpec next) {
     change(next, false);
   }
@@ -105,8 +107,9 @@ final class EpochFencingInterceptor implements ServerInterceptor {
               isFromCurrentEpoch(append.getServerRequest(), append.getLeaderTerm());
           case InstallSnapshotRequestProto snapshot ->
               isFromCurrentEpoch(snapshot.getServerRequest(), snapshot.getLeaderTerm());
+          // Always accept a vote request with term 0, because it only tests the connection.
           case RequestVoteRequestProto vote ->
-              vote.getCandidateTerm() == 0 // a connection probe
+              vote.getCandidateTerm() == 0
                   || (isFromCurrentEpoch(vote.getServerRequest(), vote.getCandidateTerm())
                       && mayLead(vote));
           default -> true;

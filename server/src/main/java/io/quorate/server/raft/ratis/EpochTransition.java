@@ -75,7 +75,10 @@ public final class EpochTransition {
     this.events = events;
   }
 
-  /** Stops this primary from appending entries until {@link #continueIn} is called. */
+  /**
+   * Stops this primary from appending log entries during a promotion. Appends stay blocked until
+   * {@link #continueIn} completes the promotion on this node.
+   */
   public void blockLocalAppends() {
     epochGate.blockLocalAppends();
     events.leadershipChanged();
@@ -90,9 +93,11 @@ public final class EpochTransition {
   public boolean seal() {
     epochGate.close();
     events.leadershipChanged();
+    // Connect to the other members now, because this node may soon be their primary and have to
+    // replicate to them.
     group
         .otherMemberIds()
-        .forEach(group.electionControl()::onPeerReachable); // this node may soon replicate to them
+        .forEach(group.electionControl()::onPeerReachable);
     boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
     events.run(() -> pending.failAll("another node is being promoted to primary"));
     return sealed;
@@ -140,7 +145,8 @@ public final class EpochTransition {
     if (history.founding().primary().equals(group.self())) {
       return true;
     }
-    // Clients never saw a learner's unapplied entries, so those entries may be truncated.
+    // A learner's unapplied log entries may be truncated if the promotion was not forced, because
+    // clients never saw those entries.
     boolean mayTruncate = isLearner() && !history.founding().forced();
     TermIndex reached = mayTruncate ? state.applied() : group.log().end();
     return watermarkGate.isIdle()

@@ -127,7 +127,8 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
       @Override
       public void onMessage(Q message) {
-        // A heartbeat without a previous entry does not show whether the logs match.
+        // Only a request that names a log entry can show whether the follower's log matches the
+        // leader's, so a heartbeat without a previous entry is ignored.
         if (message instanceof AppendEntriesRequestProto append
             && (append.getEntriesCount() > 0 || append.hasPreviousLog())) {
           int count = append.getEntriesCount();

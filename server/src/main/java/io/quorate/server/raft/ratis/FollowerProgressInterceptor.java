@@ -69,8 +69,8 @@ final class FollowerProgressInterceptor implements LeaderState {
     AppendEntriesRequestProto request =
         delegate.newAppendEntriesRequestProto(follower, entries, previous, callId);
     long commitIndex = highWatermark.applyAsLong(request.getLeaderCommit());
-    // The "initializing" flag keeps a node that is not yet a voter from starting its election
-    // timer.
+    // The "initializing" flag of an AppendEntries request keeps a node that is not yet a voter
+    // from starting its election timer.
     boolean initializing =
         request.getInitializing()
             || division.getRaftConf().getPeer(follower.getId(), RaftPeerRole.FOLLOWER) == null;

@@ -35,7 +35,10 @@ final class HighWatermark {
     lastIndexAtElection = group.log().lastIndex();
   }
 
-  /** Returns an upper bound on the index of any write that was acknowledged as committed. */
+  /**
+   * Returns an upper bound on the log index of any write that was reported to a client as
+   * committed.
+   */
   long commitIndex() {
     return delaysCommit()
         ? Math.max(group.log().commitIndex(), lastIndexAtElection)

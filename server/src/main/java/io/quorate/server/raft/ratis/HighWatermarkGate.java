@@ -82,14 +82,20 @@ final class HighWatermarkGate implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Thread thread;
 
-  /** Whether the background thread is currently applying an entry. */
+  /**
+   * Whether the background thread is currently applying a log entry, in which case {@link #close}
+   * must wait for it.
+   */
   @GuardedBy("this")
   private boolean applying;
 
   @GuardedBy("this")
   private boolean open;
 
-  /** The term of the last entry passed to {@link #offer}. */
+  /**
+   * The Raft term of the last committed log entry that Ratis handed over to be applied (see {@link
+   * #offer}).
+   */
   @GuardedBy("this")
   private long lastTerm;
 
@@ -97,7 +103,10 @@ final class HighWatermarkGate implements AutoCloseable {
   private volatile boolean hasQueuedEntries;
   private volatile @Nullable ReplicaSet replicas;
 
-  /** The in-sync set in the first element of {@link #changes}, or null if no change is queued. */
+  /**
+   * The oldest proposed in-sync replica set that has not taken effect yet, or null if no change is
+   * pending.
+   */
   private volatile @Nullable ReplicaSet nextReplicas;
 
   /** The in-sync sets that may have been in effect when this node was promoted to primary. */
@@ -146,22 +155,31 @@ final class HighWatermarkGate implements AutoCloseable {
     syncQuorum = quorum;
   }
 
-  /** Returns whether an elected leader must wait for more than the Raft majority. */
+  /**
+   * Returns whether an elected leader must replicate each write to more members than a Raft
+   * majority, as sync mode can require.
+   */
   boolean hasSyncQuorum() {
     return syncQuorum.get().members() > 0;
   }
 
-  /** Returns whether a committed entry is waiting for more members. Takes no lock. */
+  /**
+   * Returns whether an entry that Ratis has committed cannot be applied until more members have
+   * stored it. Takes no lock.
+   */
   boolean isBlocked() {
     return hasQueuedEntries;
   }
 
-  /** Returns whether no entry is queued or being applied. */
+  /** Returns whether no committed log entry is waiting to be applied or is being applied. */
   synchronized boolean isIdle() {
     return queue.isEmpty() && !applying;
   }
 
-  /** Returns whether every entry that is eligible to be applied has been applied. */
+  /**
+   * Returns whether all log entries that have reached the write quorum have been applied. Other
+   * entries may still be waiting for replicas.
+   */
   synchronized boolean isSettled() {
     return !applying && (!open || queue.isEmpty() || !mayApply(queue.getFirst()));
   }
@@ -264,14 +282,18 @@ final class HighWatermarkGate implements AutoCloseable {
     lastAppliedIndex = entry.index;
     try {
       onRelease.run();
-    } catch (RuntimeException e) { // Ratis is closing the log
+    } catch (RuntimeException e) {
+      // The notification can fail while Ratis is closing the log. Apply the entry anyway.
       LOG.debug(
           "cannot notify followers that entry {} is committed: {}", entry.index, e.toString());
     }
     entry.apply.run();
   }
 
-  /** Re-evaluates the queued entries after a member's match index has advanced. Thread-safe. */
+  /**
+   * Checks whether any waiting log entries have now reached the write quorum and can be applied.
+   * Called after a member's match index has advanced. Thread-safe.
+   */
   void onReplicationProgress() {
     if (hasQueuedEntries) {
       synchronized (this) {
@@ -292,7 +314,8 @@ final class HighWatermarkGate implements AutoCloseable {
    */
   private synchronized @Nullable QueuedEntry awaitNext() {
     applying = false;
-    notifyAll(); // close() waits until busy is false
+    // Wake close(), which waits until no entry is being applied.
+    notifyAll();
     try {
       while (open) {
         QueuedEntry first = queue.peek();
@@ -324,9 +347,11 @@ final class HighWatermarkGate implements AutoCloseable {
       return false;
     }
     ReplicaSet current = replicas;
+    // Only the primary checks the write quorum, because a replica learns that an entry is committed
+    // only after the entry has reached that quorum.
     return follower
         || current == null
-        || !current.primary().equals(self) // replicas learn of commits only after quorum
+        || !current.primary().equals(self)
         || current.rule() == 1
         || QuorumCalculator.meetsWriteQuorum(current, storedOn(first.index));
   }

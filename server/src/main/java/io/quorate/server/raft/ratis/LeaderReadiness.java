@@ -63,9 +63,11 @@ final class LeaderReadiness {
     }
     DivisionInfo info = current.getInfo();
     long term = info.getCurrentTerm();
+    // Report no role while the Raft member is not running or a promotion is in progress. A term
+    // outside the current epoch means that this node has not heard from the new leader yet.
     if (info.getLifeCycleState() != LifeCycle.State.RUNNING
         || epochGate.blocksLocalAppends()
-        || !group.origin().hasTerm(term)) { // no contact with this epoch's leader yet
+        || !group.origin().hasTerm(term)) {
       return new Leadership(Role.NONE, term, "", false);
     }
     Role role = RaftPeerConverter.role(info.getCurrentRole());
@@ -141,12 +143,15 @@ final class LeaderReadiness {
         .toList();
   }
 
-  /** Returns the last term in which Ratis reported this leader ready, or -1 if there is none. */
+  /**
+   * Returns the last term in which Ratis reported that this node, as leader, was ready to serve
+   * requests, or -1 if there is none.
+   */
   long readyTerm() {
     return readyTerm;
   }
 
-  /** Records that Ratis has reported this leader ready. */
+  /** Records that Ratis considers this newly elected leader ready to serve requests. */
   void onLeaderReady() {
     if (!confirmed) {
       checkConfirmation();

@@ -102,7 +102,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
    * Returns the group's current membership, or the last known membership if the local Raft member
    * is stopped.
    */
-  @SuppressWarnings("ReferenceEquality") // immutable objects, so identity implies no change
+  @SuppressWarnings("ReferenceEquality")
   Membership membership() {
     RaftServer.Division division = current;
     if (division == null) {
@@ -111,6 +111,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     RaftConfiguration configuration = division.getRaftConf();
     Map<String, PeerAddress> names = registry.get();
     CachedMembership last = cached;
+    // Both objects are immutable, so comparing references is enough to detect a change.
     if (last == null || last.configuration != configuration || last.registry != names) {
       last =
           new CachedMembership(
@@ -250,7 +251,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     RaftServer.Division failed = startingDivision;
     if (failed != null) {
       failed.close();
-      failed.getStateMachine().close(); // normally done by the updater thread
+      // Close the state machine here, because Ratis' updater thread, which normally closes it, does
+      // not do so after a failed start.
+      failed.getStateMachine().close();
       startingDivision = null;
     }
   }
@@ -259,7 +262,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     logFailure = null;
     applyFailure = null;
     Membership known = lastKnown;
-    if (known.peers().isEmpty()) { // first start in this process
+    // No membership is known yet when the Raft member first starts in this process, so use the
+    // initial member list.
+    if (known.peers().isEmpty()) {
       return host.open(
           requests.addGroup(spec.voters(), spec.learners()), Files.notExists(directory()));
     }
@@ -277,7 +282,8 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   void close() {
     CompletableFuture<RaftClientReply> start = pendingStart;
     try {
-      if (start != null) { // Ratis cannot remove a group that is still starting
+      // Wait for a pending start, because Ratis cannot remove a group that is still starting.
+      if (start != null) {
         join(start);
         startingDivision = null;
       }
@@ -288,8 +294,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     try {
       join(host.close(requests.removeGroup()));
     } catch (IOException e) {
+      // Ignore the failure, which is expected if the Raft member has already been stopped.
       LOG.debug(
-          "failed to close the local Raft member: {}", e.toString()); // it was already stopped
+          "failed to close the local Raft member: {}", e.toString());
     }
     try {
       closeFailedStart();

@@ -96,7 +96,10 @@ final class PendingEntries {
     unknownCount.set(0);
   }
 
-  /** Fails all pending entries with outcome UNKNOWN. */
+  /**
+   * Fails all proposed log entries that have not completed. Their outcome is reported as UNKNOWN,
+   * because they may still commit.
+   */
   void failAll(String reason) {
     for (CompletableFuture<CommittedEntry> entry : inFlight.values()) {
       entry.completeExceptionally(

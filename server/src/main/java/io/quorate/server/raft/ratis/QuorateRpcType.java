@@ -216,7 +216,9 @@ public final class QuorateRpcType implements RpcType {
      */
     @Override
     public long getWaitTimeMs() {
-      inLongSleep = true; // set first, so later changes wake the thread
+      // Set the flag before computing the sleep time, so that any later change to the commit index
+      // wakes this thread.
+      inLongSleep = true;
       long maxMs = hasAppendEntries() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
       if (entriesSent) {
         entriesSent = false;
@@ -263,7 +265,10 @@ public final class QuorateRpcType implements RpcType {
           && highWatermarkIndex() > getFollower().getCommitIndex();
     }
 
-    /** Returns the highest index that the follower may apply. */
+    /**
+     * Returns the highest log index that the follower may apply, which is sent to it as the commit
+     * index.
+     */
     private long highWatermarkIndex() {
       return highWatermark.applyAsLong(getRaftLog().getLastCommittedIndex());
     }

@@ -60,12 +60,18 @@ public final class RaftLogProgress {
     this.state = state;
   }
 
-  /** Records the end of the log at the time the group was opened. */
+  /**
+   * Records where the Raft log ends at startup, so that {@link #isReplaying} can tell how much of
+   * it remains to be replayed.
+   */
   void opened() {
     lastIndexAtStart = lastIndex();
   }
 
-  /** Samples the commit index. Called every {@link Ticker#TICK}. */
+  /**
+   * Samples the Raft commit index, so that the commit time of a log entry can be estimated later.
+   * Called every {@link Ticker#TICK}.
+   */
   void poll() {
     commits.poll();
   }

@@ -152,7 +152,8 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       recoveringSince = nanoTime.getAsLong();
     }
     if (state.haltReason() != null) {
-      recoveringSince = null; // restarting the process would not help
+      // Do not ask for a process restart, because it would not help a node that has halted.
+      recoveringSince = null;
       if (!division.isStopped()) {
         stop("the node has halted");
       }
@@ -209,7 +210,8 @@ public final class RaftMemberSupervisor implements AutoCloseable {
           "no space left ({}); stopping the local Raft member until space is available", problem);
       boolean repeated = restartBackoff.hasFailedBefore();
       restartBackoff.onFailure(nanoTime.getAsLong());
-      long durable = state.durable().index(); // read first: stop() closes the state
+      // Read the durably applied index first, because stop() closes the state machine.
+      long durable = state.durable().index();
       stop("disk_full");
       if (repeated || !hasSpace.getAsBoolean()) {
         // Keep the last durably applied entry in the log, because startup would mistake an empty

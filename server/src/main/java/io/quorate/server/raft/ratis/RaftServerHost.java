@@ -61,7 +61,10 @@ public final class RaftServerHost implements AutoCloseable {
   private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> open = ConcurrentHashMap.newKeySet();
 
-  /** Completes when the most recently requested group has opened or failed to open. */
+  /**
+   * A future that completes when the most recently requested Raft group has opened or failed to
+   * open. The next group waits for it, because groups must be opened one at a time.
+   */
   @GuardedBy("this")
   private CompletableFuture<?> lastOpening = CompletableFuture.completedFuture(null);
 
@@ -240,7 +243,8 @@ public final class RaftServerHost implements AutoCloseable {
       return configuration.getOldPeersCount() == 0
           && configuration.getPeersList().stream()
               .allMatch(peer -> peer.getId().equals(server.getId().toByteString()));
-    } catch (IOException e) { // Ratis reports this when it opens the group
+    } catch (IOException e) {
+      // Ignore the unreadable configuration file, because Ratis reports it when it opens the group.
       return false;
     }
   }
@@ -254,7 +258,7 @@ public final class RaftServerHost implements AutoCloseable {
     try {
       FastLogWriterShutdown.interruptOnClose(server.getDivision(remove.getRaftGroupId()));
     } catch (IOException e) {
-      // The group is not open; the remove request below reports that.
+      // The Raft group is not open. Ignore that here, because the remove request below reports it.
     }
     return CompletableFuture.completedFuture(remove)
         .thenComposeAsync(

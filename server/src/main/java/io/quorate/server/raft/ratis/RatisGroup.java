@@ -248,7 +248,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   private void poll() {
     Membership now = membership();
-    // A member's address may have changed, and clients must be notified of that.
+    // Notify the leadership listeners of any membership change, because a member's address may
+    // have changed and clients need to learn the new one.
     if (!now.equals(lastMembership)) {
       lastMembership = now;
       events.leadershipChanged();
@@ -258,7 +259,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
       events.leadershipChanged();
     }
     if (watermarkGate.hasSyncQuorum()) {
-      watermarkGate.onReplicationProgress(); // the quorum also changes with the membership
+      // Recheck the entries that are waiting for replicas, because a membership change can also
+      // alter the quorum that they need.
+      watermarkGate.onReplicationProgress();
     }
     voteGuard.refresh();
     epochs.appendEpochStartEntry();
@@ -357,7 +360,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         : appendMonitor.blockedReason();
   }
 
-  /** Returns the lifecycle operations that {@link RaftMemberSupervisor} uses. */
+  /**
+   * Returns the operations with which {@link RaftMemberSupervisor} inspects, stops and restarts
+   * the local Raft member.
+   */
   RaftMemberLifecycle division() {
     return division;
   }
@@ -490,7 +496,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   @Override
   public void close() {
-    epochGate.close(); // existing streams may outlive the group
+    // Reject further log entries, because open gRPC streams may outlive the Raft group.
+    epochGate.close();
     events.stop();
     pollTask.close();
     electionControl.close();

@@ -78,7 +78,7 @@ final class RatisProperties {
     // outgoing calls, which arrive on the other event loops (design 016).
     GrpcConfigKeys.Server.setWorkerGroupSize(properties, 2);
     GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
-    // Heartbeats must not queue behind data.
+    // Send heartbeats on a separate gRPC channel, so that they are not delayed behind log entries.
     GrpcConfigKeys.Server.setHeartbeatChannel(properties, true);
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 8);
     GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf("64MB"));
@@ -95,7 +95,8 @@ final class RatisProperties {
         properties, time(settings.stepDownWait()));
     RaftServerConfigKeys.setSleepDeviationThreshold(
         properties, TimeDuration.valueOf(300, TimeUnit.MILLISECONDS));
-    // By default, a one-minute pause (SIGSTOP, suspended VM) would close the whole server.
+    // Raise the pause threshold, because Ratis by default closes the whole server after the
+    // process has been paused for one minute (by SIGSTOP or a suspended VM).
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
     // Deduplication does not rely on Ratis' retry cache, and call IDs are never reused. Expire its
     // entries quickly, because every young-generation collection would copy them.
@@ -149,13 +150,13 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);
-    // Never acknowledge before the fsync (async-flush reports success after a failed one).
+    // Disable Ratis' unsafe and asynchronous flush modes. An entry must never be acknowledged
+    // before its fsync, and the asynchronous mode reports success even if the fsync fails.
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
     // Do not let Ratis log a metadata entry for every commit. Under light load, that would double
     // the number of entries, appends and fsyncs per write. CommitNotificationTimer notifies
-    // followers of
-    // commits instead.
+    // followers of commits instead.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);

@@ -138,7 +138,8 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void applyFailed(TermIndex position, Throwable cause) {
-    if (cause instanceof java.lang.Error) { // a retry would throw the same Error
+    // Treat a JVM Error as fatal, because applying the entry again would throw the same Error.
+    if (cause instanceof java.lang.Error) {
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
     division.applyFailed(cause);
@@ -198,7 +199,9 @@ final class StateMachineCallbacks implements StateMachineHost {
   @Override
   public void configurationChanged(long term, long index) {
     try {
-      division.syncDirectory(); // Ratis has just renamed raft-meta.conf.
+      // Fsync the directory, because Ratis has just replaced raft-meta.conf with a rename that is
+      // not durable yet.
+      division.syncDirectory();
     } catch (IOException e) {
       logFailed(e);
     }

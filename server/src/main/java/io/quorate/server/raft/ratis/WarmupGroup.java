@@ -71,7 +71,10 @@ public final class WarmupGroup implements AutoCloseable {
     return settings(raft, port, ELECTION_TIMEOUT, ELECTION_TIMEOUT.dividedBy(4));
   }
 
-  /** Returns the settings of a loopback server with small buffers and log segments. */
+  /**
+   * Returns the Raft settings for one member of the JVM warm-up group, which listens on the
+   * loopback interface and uses small buffers and log segments.
+   */
   static RaftSettings settings(
       Path directory, int port, Duration electionTimeout, Duration heartbeatInterval) {
     return new RaftSettings(
@@ -99,7 +102,8 @@ public final class WarmupGroup implements AutoCloseable {
       try {
         member.close();
       } catch (IOException e) {
-        failure = e; // still close the remaining members
+        // Defer the exception, so that the remaining members are still closed.
+        failure = e;
       }
     }
     members.clear();

@@ -46,7 +46,10 @@ public final class ConsistencyChecker implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The age after which a member's last reported digest is ignored. */
+  /**
+   * The age after which the state checksum that a member last reported is too old to be compared
+   * with those of the other members.
+   */
   private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(10);
 
   private final Consensus replicator;
@@ -76,10 +79,12 @@ public final class ConsistencyChecker implements AutoCloseable {
    */
   private record ReportedMark(DigestMark mark, long nanos) {}
 
-  // Accessed only by the polling thread.
+  // The log index at which the last checksum comparison was triggered. This field and the next two
+  // are accessed only by the polling thread.
   private long lastMarkIndex;
   private long lastMarkNanos;
-  private long comparedIndex = -1; // log index of the last compared digest
+  // The log index at which this node last compared its state checksum with the majority's.
+  private long comparedIndex = -1;
 
   /**
    * Creates a checker, which does nothing until {@link #start} is called.
@@ -110,7 +115,10 @@ public final class ConsistencyChecker implements AutoCloseable {
     thread = new PeriodicTask("quorate-digests", POLL_INTERVAL, this::poll);
   }
 
-  /** Records a member's progress report on the leader. Thread-safe. */
+  /**
+   * Records a member's progress report, which includes the checksum of its state for the leader to
+   * compare. Thread-safe.
+   */
   public void onProgress(Progress message) {
     if (message.getSyncing()) {
       replaced = true;
@@ -296,7 +304,8 @@ public final class ConsistencyChecker implements AutoCloseable {
             .filter(mark -> mark.index() == majority.index())
             .findFirst();
     if (own.isEmpty()) {
-      return; // this node has not applied that log index yet
+      // This node has no checksum to compare, because it has not applied that log index yet.
+      return;
     }
     if (own.get().equals(majority)) {
       comparedIndex = majority.index();

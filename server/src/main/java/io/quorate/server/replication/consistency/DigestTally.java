@@ -22,8 +22,8 @@ record DigestTally<T>(Map<String, T> digests, int members) {
   }
 
   /**
-   * Returns the digest that more than half of all members report, if there is one. Any other digest
-   * is wrong.
+   * Returns the data checksum that more than half of all members report, if there is one. A member
+   * that reports any other checksum has wrong data.
    */
   Optional<T> majority() {
     return digests.values().stream()

@@ -177,8 +177,9 @@ public final class ScrubCoordinator implements AutoCloseable {
                 return view.name(family, key);
               }
             })
+        // Fall back to the raw key if the storage engine is closed because this node has halted.
         .orElseGet(
-            () -> new StoredRecordIdentity(family.name(), "", key)); // this node has just halted
+            () -> new StoredRecordIdentity(family.name(), "", key));
   }
 
   @Override

@@ -224,7 +224,8 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
   }
 
   private CompareReply.Builder verify(long index) {
-    var _ = view(index); // releases the other snapshots
+    // Selecting the snapshot to compare also releases the snapshots at all other log indexes.
+    var _ = view(index);
     Deque<Path> remaining = files;
     if (remaining == null) {
       remaining = new ArrayDeque<>(withEngine(Engine::files));
@@ -253,8 +254,10 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
     report = end.getReport();
     releasedNanos = System.nanoTime();
     releaseSnapshots();
+    // Halt if the comparison found this node's data to be wrong, unless a resync has replaced that
+    // data in the meantime.
     if (!end.getDivergent().isEmpty()
-        && generation == state.generation()) { // do not halt if a resync has replaced the data
+        && generation == state.generation()) {
       var _ = halt.test(end.getDivergent());
     }
     return CompareReply.newBuilder();

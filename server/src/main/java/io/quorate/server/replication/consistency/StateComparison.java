@@ -50,14 +50,20 @@ final class StateComparison {
   private static final String DIFFER = "differ";
   private static final String NOT_CHECKED = "not_checked";
 
-  /** The maximum number of differences that a report lists. */
+  /**
+   * The maximum number of differing records that the report of a data comparison between members
+   * lists.
+   */
   private static final int MAX_DIFFERENCES = 1000;
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final long RANGE_BYTES = 4 << 20;
   private static final long LISTED_BYTES = 256 << 10;
 
-  /** The placeholder for a record that a member does not have. */
+  /**
+   * The placeholder checksum for a record that exists on other members but is missing on the
+   * member being compared.
+   */
   private static final RecordDigest ABSENT = RecordDigest.getDefaultInstance();
 
   /** Orders the end keys of ranges. An empty key means the end of the key space and sorts last. */
@@ -73,7 +79,10 @@ final class StateComparison {
   private final Consumer<ScrubReport> listener;
   private final ScrubReport.Builder report = ScrubParticipant.RUNNING.toBuilder();
 
-  /** The peer IDs of the members that are still being compared. */
+  /**
+   * The peer IDs of the members whose data is still being compared. A member that fails or times
+   * out is removed.
+   */
   private final Set<String> compared;
 
   /** The reason why a member's data was skipped or only partly compared, keyed by peer ID. */
@@ -236,7 +245,10 @@ final class StateComparison {
     return new Totals(reply.getRecords(), reply.getDigest());
   }
 
-  /** Finds the individual records that differ within a range. */
+  /**
+   * Finds the individual records that differ between members, within a key range whose checksums
+   * do not match.
+   */
   private void findDifferences(ColumnFamily family, ByteString from, ByteString end)
       throws InterruptedException {
     ByteString start = from;

@@ -41,7 +41,9 @@ final class CatchUpEstimator {
     if (behind <= 0) {
       return OptionalLong.of(0);
     }
-    double backlogSeconds = behind / appliedPerSecond; // infinite if the replica is stalled
+    // The division yields infinity if the replica is stalled, in which case no estimate is
+    // returned.
+    double backlogSeconds = behind / appliedPerSecond;
     double needed =
         backlogSeconds <= KEEPING_UP_SECONDS
             ? backlogSeconds

@@ -19,7 +19,9 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
   private final LongSupplier matchIndex;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
-  private long lastSentNanos; // accessed only by the ticker thread
+  // The time at which the leader last sent the lowest match index to the followers. Only the ticker
+  // thread accesses this field.
+  private long lastSentNanos;
   private volatile long index = -1;
 
   /**

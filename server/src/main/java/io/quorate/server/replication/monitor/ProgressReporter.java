@@ -42,7 +42,9 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private volatile long requestedAt;
   private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
-  private TermIndex reported = TermIndex.NONE; // non-volatile state: timer thread only
+  // The applied log position that was last reported to the leader. Only the ticker thread accesses
+  // this field and the next two, so they need not be volatile.
+  private TermIndex reported = TermIndex.NONE;
   private long reportedAt;
   private int ticks;
 

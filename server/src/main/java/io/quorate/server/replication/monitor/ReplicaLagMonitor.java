@@ -126,16 +126,19 @@ public final class ReplicaLagMonitor {
                     .apply(highestMatchIndex)
                     .map(Duration::toMillis)
                     .orElse(-1L));
+    // Find the highest operation count that any replica has reported. The result is empty if no
+    // replica has reported to this leader yet.
     OptionalLong replicated =
         candidates.stream()
             .map(progress::get)
             .filter(Objects::nonNull)
             .mapToLong(Progress::getOperations)
-            .max(); // empty if no replica has reported to this leader yet
+            .max();
     if (replicated.isPresent()) {
       long operations = leader.operations().getAsLong() - replicated.getAsLong();
       if (operations <= 0) {
-        return Optional.empty(); // the missing entries contain no client writes
+        // Nothing is at risk, because the unreplicated log entries contain no client writes.
+        return Optional.empty();
       }
       risk.setOperations(operations);
     }

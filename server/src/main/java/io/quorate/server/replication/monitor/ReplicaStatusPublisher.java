@@ -30,7 +30,10 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   /** The number of timer ticks between the leader's broadcasts of the replica statuses. */
   private static final int BROADCAST_TICKS = 20;
 
-  /** The minimum time for which a broadcast from the leader is considered current. */
+  /**
+   * The minimum time for which a replica treats the replica statuses that the leader last
+   * broadcast as current.
+   */
   private static final Duration BROADCAST_VALIDITY = Duration.ofSeconds(1);
 
   private record Broadcast(List<ReplicaStatus> replicas, long nanos) {}
@@ -44,8 +47,10 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Broadcast lastBroadcast;
+  // The replicas that were not serving reads at the last check. Only the ticker thread accesses
+  // this field and the next one.
   private Set<String> notServingReads =
-      Set.of(); // this field and ticks are accessed only by the timer thread
+      Set.of();
   private int ticks;
 
   /**

@@ -167,7 +167,8 @@ public final class InSyncSetManager implements AutoCloseable {
             replicator.epoch());
     Set<String> reachable =
         members.stream().filter(policy::isReachable).collect(Collectors.toSet());
-    // A write quorum that the reachable members cannot meet would block all writes.
+    // Propose the new in-sync set only if the reachable members can meet its write quorum, because
+    // it would otherwise block all writes.
     return QuorumCalculator.isInEffect(next, current.orElse(null), reachable)
             && QuorumCalculator.meetsWriteQuorum(next, reachable)
         ? Optional.of(next)

@@ -49,7 +49,8 @@ final class DivergenceCheck {
 
   private static boolean isConflict(PromotionStepReply own, PromotionStepReply other) {
     if (own.hasError() || other.hasError()) {
-      return false; // a member is busy, so check again later
+      // A busy member does not report its full state, so leave the decision to a later check.
+      return false;
     }
     GroupSpec mine = GroupSpec.of(own.getGroup());
     GroupSpec theirs = GroupSpec.of(other.getGroup());

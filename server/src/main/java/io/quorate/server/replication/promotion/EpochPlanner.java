@@ -91,7 +91,8 @@ final class EpochPlanner {
     Set<String> members = new HashSet<>(known.members());
     members.add(firstPrimary);
     if (elected) {
-      if (forced) { // a forced promotion makes unreachable members non-voters
+      // After a forced promotion, only the members that took part in it remain voters.
+      if (forced) {
         members.retainAll(sealed.byId().keySet());
       }
       return ReplicaSet.ofVoters(firstPrimary, members, forced, ballot.epoch())

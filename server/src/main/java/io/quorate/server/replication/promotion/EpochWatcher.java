@@ -81,7 +81,9 @@ public final class EpochWatcher implements AutoCloseable {
     Duration timeout = SEALED_TIMEOUT.plusMillis(ThreadLocalRandom.current().nextLong(3000));
     if (acceptor.waitingTime().compareTo(timeout) > 0) {
       try {
-        String leader = coordinator.reachableLeader(); // blocks while an epoch is starting
+        // This call waits for members that are completing a promotion, so the check below sees the
+        // result of that promotion.
+        String leader = coordinator.reachableLeader();
         if (!coordinator.followLatest()) {
           coordinator.resume(leader);
         }

@@ -96,9 +96,12 @@ final class InPlaceRestoreCoordinator {
       sealed.checkBackupCopied(backupEnd);
     } catch (RequestException rejection) {
       try {
+        // The restore has been aborted, so promote the leader again to make the members resume
+        // accepting log entries.
         resume.accept(
-            PromotionRequest.newBuilder().setNode(leader).build()); // unfreeze the members' logs
-      } catch (RequestException resumeFailure) { // the members retry when a quorum is back
+            PromotionRequest.newBuilder().setNode(leader).build());
+      } catch (RequestException resumeFailure) {
+        // Only log the failure, because the members retry on their own once a quorum is reachable.
         LOG.info(
             "the cluster has no leader until more members respond: {}",
             resumeFailure.error().getMessage());

@@ -105,7 +105,8 @@ public final class PromotionAcceptor {
    */
   void persistMembers() {
     Optional<GroupSpec> current = participant.group();
-    if (step.tryLock()) { // the lock prevents a concurrent epoch change
+    // Take the lock, so that a promotion cannot change the epoch while the members are written.
+    if (step.tryLock()) {
       try {
         current
             .filter(group -> group.peer(directory.nodeId()).isPresent())
@@ -180,7 +181,9 @@ public final class PromotionAcceptor {
     if (!request.hasQuery()) {
       if (!step.tryLock()) {
         if (isForLaterEpoch(request)) {
-          participant.stopCopying(); // abort the snapshot download for the older epoch
+          // An older promotion may hold the lock while it downloads a snapshot. Abort that
+          // download, so that the newer promotion can proceed.
+          participant.stopCopying();
         }
         step.lock();
       }
@@ -285,7 +288,9 @@ public final class PromotionAcceptor {
       if (isConflict(current, next)) {
         throw RequestException.refused(conflictMessage(current, next));
       }
-      participant.seal(); // the coordinator may not have frozen this node's log
+      // Stop accepting log entries now, because this node may have missed the promotion
+      // coordinator's request to do so.
+      participant.seal();
       boolean restored = Objects.requireNonNull(next.lineage()).restored();
       if (!restored) {
         checkStartPosition(next);
@@ -313,7 +318,9 @@ public final class PromotionAcceptor {
             .orElseThrow(PromotionAcceptor::notAMember)
             .end()
             .equals(history.startPosition())) {
-      directory.promise(Ballot.of(next)); // otherwise the log would stay frozen
+      // Record the promotion's ballot even though the request fails. Otherwise this node would
+      // never resume accepting log entries.
+      directory.promise(Ballot.of(next));
       throw RequestException.unavailable(
           "the log of %s does not end where epoch %d starts".formatted(name, next.epoch()));
     }

@@ -102,7 +102,8 @@ public final class PromotionCoordinator {
     }
     acceptor.announcePromotion(CLAIM_TIMEOUT);
     try {
-      // Wait briefly for any automatically started promotion, which is usually short.
+      // This node may already be running a promotion that it started automatically. Such a
+      // promotion is usually short, so wait briefly instead of rejecting the request.
       return runExclusively(PromotionRpcClient.BUSY_TIMEOUT, () -> run(request));
     } finally {
       acceptor.announcePromotion(Duration.ZERO);

@@ -38,7 +38,10 @@ final class PromotionExecutor {
    */
   private static final long CAUGHT_UP_LAG = 100;
 
-  /** How long a promotion waits for its target to catch up. */
+  /**
+   * How long a promotion waits for the replica that is being promoted to catch up with the
+   * primary's log.
+   */
   static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
   /**
@@ -116,7 +119,9 @@ final class PromotionExecutor {
   /** Plans the promotion from the members' states and, unless it is a dry run, executes it. */
   PromotionReply run(MemberStates first) {
     Deadline deadline = Deadline.after(CATCH_UP_TIMEOUT);
-    if (request.getTimeoutMs() > 0) { // leave time for a rejection to reach the caller
+    // Wait for at most half of the request's timeout, so that a rejection can still reach the
+    // caller in time.
+    if (request.getTimeoutMs() > 0) {
       deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
     }
     boolean elected = PromotionPlanner.isElected(request, first);
@@ -177,7 +182,8 @@ final class PromotionExecutor {
                         : ""));
       }
       startEpoch(states, last.target(), elected);
-      // Back off for a random time, so that two coordinators do not livelock.
+      // Back off for a random time, so that two nodes that are running competing promotions do not
+      // keep preempting each other.
       PromotionRpcClient.pause(ThreadLocalRandom.current().nextLong(50, 500));
     }
   }
@@ -193,7 +199,8 @@ final class PromotionExecutor {
         && !elected
         && PromotionPlanner.lagOf(states, target) > CAUGHT_UP_LAG
         && !deadline.isPast()) {
-      PromotionRpcClient.pause(20); // the primary still accepts writes during this wait
+      // Waiting here causes no downtime, because the old primary is still accepting writes.
+      PromotionRpcClient.pause(20);
       states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
     }
     return states;
@@ -226,7 +233,9 @@ final class PromotionExecutor {
     sealed.checkConflicts();
     sealed.checkHasData();
     if (sealed.isStuck(target)) {
-      return; // a member stopped responding after the first query
+      // Abandon this promotion attempt. A member has stopped responding since the first query, and
+      // continuing without it would lose data.
+      return;
     }
     String firstPrimary = sealed.firstPrimary(target);
     // If a leader election is not safe yet, promote a fixed primary first. The next promotion
@@ -252,7 +261,9 @@ final class PromotionExecutor {
     startedEpoch = epoch;
     GroupSpec.Member member = next.peer(firstPrimary).orElseThrow();
     if (PromotionRpcClient.awaitReply(rpc.enter(member, next)).isEmpty()) {
-      return; // the outcome is unknown; the next attempt uses a higher ballot
+      // It is unknown whether the member became the primary. That is safe, because the next attempt
+      // uses a higher ballot and supersedes this one.
+      return;
     }
     // Tell the other members to follow the new primary, which needs some of them before it can
     // accept writes. A member that misses this request catches up when its EpochWatcher next

@@ -29,7 +29,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   sealed interface Step {}
 
   /**
-   * The promotion is complete.
+   * The decision that the promotion is complete and needs no further attempt.
    *
    * @param remark sentences to append to the result message, or an empty string
    */
@@ -64,7 +64,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     String node = request.getNode();
     if (node.isEmpty()) {
       String leader = states.leader();
-      if (elected || states.latestInSyncSet().elected()) { // keep the current leader
+      // If leaders are elected before or after the promotion, prefer the current leader.
+      if (elected || states.latestInSyncSet().elected()) {
         return states.byId().containsKey(leader) ? leader : states.best().getNodeId();
       }
       return states.byId().values().stream()
@@ -168,13 +169,17 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
             : rejectionReason(states, target, false).or(() -> unsealedReason);
     Retry next = last;
     if (rejection.isPresent()) {
-      if (states.acceptsWrites(states.leader())) { // this leader had the most up-to-date log
+      // The requested member cannot be promoted, but the member with the most up-to-date log is
+      // already accepting writes. Do not start another attempt.
+      if (states.acceptsWrites(states.leader())) {
         if (!isAcceptableLeader(request, states, plan.formerLeader())) {
           throw RequestException.unavailable(rejection.get());
         }
         return new Finish(". " + rejection.get());
       }
-      next = new Retry(states.firstPrimary(""), rejection.get()); // any primary is better than none
+      // Promote the best available member instead, because the cluster would otherwise be left
+      // without a primary.
+      next = new Retry(states.firstPrimary(""), rejection.get());
     }
     // Do not risk losing more data than the operator agreed to. The operator's consent was based
     // on the members that responded before the promotion began.
@@ -252,7 +257,8 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   private static Optional<String> unfitReason(MemberStates states, String target) {
     return Optional.ofNullable(states.byId().get(target))
         .filter(successor -> !successor.getIneligibleReason().isEmpty())
-        .filter(successor -> !target.equals(states.leader())) // the leader may be the only option
+        // Never reject the current leader, because it may be the only possible primary.
+        .filter(successor -> !target.equals(states.leader()))
         .filter(
             successor ->
                 states.byId().values().stream()

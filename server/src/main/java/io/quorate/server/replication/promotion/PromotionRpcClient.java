@@ -53,7 +53,10 @@ final class PromotionRpcClient {
    */
   static final Duration ENTER_TIMEOUT = Duration.ofSeconds(60);
 
-  /** How long to wait for members that are busy with another promotion step. */
+  /**
+   * How long the promotion coordinator waits for members that are still executing an earlier
+   * promotion request.
+   */
   static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
   /** A member that does not respond to a liveness probe for this long is considered failed. */
@@ -142,7 +145,10 @@ final class PromotionRpcClient {
     acceptor.group().peers().forEach(member -> transport.redial(member.grpc()));
   }
 
-  /** Sends the state query to all other members of the group and returns their replies. */
+  /**
+   * Asks all other members of the Raft group for their replication state, and returns their
+   * replies.
+   */
   Collection<PromotionStepReply> queryOthers(GroupSpec group, QueryState query) {
     return send(group, Set.of(self.id()), request(query), QUERY_TIMEOUT).values();
   }
@@ -269,7 +275,7 @@ final class PromotionRpcClient {
                   awaitReply(send(member, request(QueryState.getDefaultInstance()), QUERY_TIMEOUT)))
           .flatMap(Optional::stream)
           .filter(reply -> GroupSpec.of(reply.getGroup()).epoch() >= next.epoch())
-          .anyMatch(PromotionStepReply::getServing)) { // false while a member is busy
+          .anyMatch(PromotionStepReply::getServing)) {
         return;
       }
       if (all && needsFirstPrimary && !responds(next.peer(firstPrimary).orElseThrow())) {
@@ -321,9 +327,10 @@ final class PromotionRpcClient {
     pending.forEach(
         (id, reply) ->
             awaitReply(reply)
+                // Check the sender's ID, because a new node may have reused the member's address.
                 .filter(
                     received ->
-                        received.getNodeId().equals(id)) // a new node may have reused the address
+                        received.getNodeId().equals(id))
                 .ifPresent(received -> replies.put(id, received)));
     return replies;
   }

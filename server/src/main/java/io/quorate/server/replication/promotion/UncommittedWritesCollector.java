@@ -52,7 +52,8 @@ final class UncommittedWritesCollector {
           put.documents().forEach(doc -> addDocument(put.collection(), doc.getId()));
       case DocumentOperation.Delete delete -> {
         delete.ids().forEach(id -> addDocument(delete.collection(), id));
-        if (delete.ids().isEmpty()) { // a delete by filter
+        // A delete by filter lists no document IDs, so record the collection with an empty ID.
+        if (delete.ids().isEmpty()) {
           addDocument(delete.collection(), "");
         }
       }

@@ -35,10 +35,16 @@ import java.util.function.Predicate;
 final class RolledBackChanges {
   private static final int PAGE_SIZE = 10_000;
 
-  /** A key, or the ID of a document in a collection. */
+  /**
+   * Identifies a record that a rolled-back write changed: either a key, for which {@code
+   * collection} is empty, or a document in a collection.
+   */
   private record Name(String collection, ByteString key) {}
 
-  /** The last change of a key or document. */
+  /**
+   * The last rolled-back change to a key or document, and the ID of the lease that the change
+   * attached to the key, if any.
+   */
   private record LastChange(ChangeHeader origin, long leaseId) {}
 
   private final StateView state;
@@ -91,7 +97,8 @@ final class RolledBackChanges {
     } else if (change.hasCollection()) {
       String collection = change.getCollection().getCollection().getName();
       collections.add(collection);
-      if (change.getCollection().getDropped()) { // dropping a collection deletes its documents
+      // Dropping a collection also deletes all of its documents.
+      if (change.getCollection().getDropped()) {
         records.replaceAll(
             (name, last) -> name.collection.equals(collection) ? new LastChange(origin, 0) : last);
       }

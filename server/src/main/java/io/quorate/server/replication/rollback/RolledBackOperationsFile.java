@@ -82,7 +82,9 @@ final class RolledBackOperationsFile implements AutoCloseable {
       return Optional.empty();
     }
     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-      for (long size = 4096; ; size *= 4) { // read more until the last line is complete
+      // Read increasingly large parts of the end of the file until one contains the whole last
+      // line.
+      for (long size = 4096; ; size *= 4) {
         byte[] end = new byte[Math.toIntExact(Math.min(size, in.length()))];
         in.seek(in.length() - end.length);
         in.readFully(end);

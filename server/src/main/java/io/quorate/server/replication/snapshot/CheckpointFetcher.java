@@ -261,7 +261,8 @@ public final class CheckpointFetcher implements AutoCloseable {
         }
         lastError = Optional.of(address + ": " + message(e));
         retries.incrementAndGet();
-        // Bytes of a file that turned out to be corrupt do not count as progress.
+        // Do not count the bytes of a corrupt file as progress. Progress resets the retry limit,
+        // so the download could otherwise repeat forever.
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
         LOG.info(
@@ -440,7 +441,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  /** Returns whether a fetch is in progress. */
+  /** Returns whether a snapshot download is in progress. */
   public synchronized boolean isFetching() {
     return current != null && !current.isDone();
   }

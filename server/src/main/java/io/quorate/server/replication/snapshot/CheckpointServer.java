@@ -266,7 +266,8 @@ public final class CheckpointServer implements AutoCloseable {
       throw RequestException.notFound(
           "checkpoint " + id + " does not exist on this node; open a new one");
     }
-    // Accept only file names from the manifest, so that a path from a request is never resolved.
+    // Accept only file names that the snapshot's manifest lists, so that a request cannot read any
+    // other file on this node.
     ManifestFile found =
         checkpoint
             .manifest

@@ -130,7 +130,9 @@ final class StagingDirectory {
     Files.move(partial(file), finished(file), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Returns the number of bytes already on disk, including partial files. */
+  /**
+   * Returns how many bytes of the snapshot have already been downloaded, including partial files.
+   */
   long presentBytes() throws IOException {
     long present = 0;
     for (ManifestFile file : manifest.files()) {

@@ -30,7 +30,7 @@ public record TransferConfig(
     long spareBytes,
     long memoryBytes) {
 
-  /** The maximum size of a chunk that is sent or accepted. */
+  /** The maximum size of one chunk of a snapshot file that a node sends or accepts. */
   public static final int MAX_CHUNK_BYTES = 4 << 20;
 
   public static final TransferConfig DEFAULT =
@@ -55,7 +55,10 @@ public record TransferConfig(
     }
   }
 
-  /** Returns the defaults with the node's rate limit and free space setting. */
+  /**
+   * Returns the default snapshot transfer settings, with the rate limit and the required free disk
+   * space taken from the node's configuration.
+   */
   public static TransferConfig of(NodeConfig config) {
     return new TransferConfig(
         DEFAULT.chunkBytes(),

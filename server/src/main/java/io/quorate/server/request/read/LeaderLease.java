@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderLease {
   private final long durationNanos;
   private final LongSupplier nanoTime;
-  private @Nullable ConfirmedReadIndex last; // all mutable fields are guarded by this
+  // All mutable fields are guarded by this object's monitor.
+  private @Nullable ConfirmedReadIndex last;
   private boolean suspended;
   private long notBefore;
   private boolean wasSuspended;
@@ -61,7 +62,10 @@ public final class LeaderLease {
                     && nanoTime.getAsLong() - round.asOfNanos() < durationNanos);
   }
 
-  /** Suspends the lease during a leadership transfer, until {@link #resume} is called. */
+  /**
+   * Suspends the leader lease during a leadership transfer, because another node may become the
+   * leader before the lease expires. Call {@link #resume} afterward.
+   */
   public synchronized void suspend() {
     suspended = true;
   }

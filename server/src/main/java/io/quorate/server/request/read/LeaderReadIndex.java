@@ -125,7 +125,10 @@ public final class LeaderReadIndex implements AutoCloseable {
         .orElseGet(this::confirm);
   }
 
-  /** Handles a read index request from a follower or learner. */
+  /**
+   * Handles a request from a follower or learner for a read index, which is the log index that the
+   * requester must apply before it serves a read.
+   */
   public CompletableFuture<ReadIndexReply> handle(ReadIndexRequest request) {
     CompletableFuture<ConfirmedReadIndex> point =
         switch (request.getConsistency()) {

@@ -70,8 +70,8 @@ final class ReadBarrier {
   }
 
   /**
-   * Rejects reads until {@link #catchUp} succeeds, because an empty node would report existing keys
-   * as missing.
+   * Rejects reads on a node that started with no data, until it has caught up with the leader (see
+   * {@link #catchUp}). Such a node would otherwise report existing keys as missing.
    */
   void blockReads() {
     readsBlocked = true;
@@ -92,7 +92,8 @@ final class ReadBarrier {
           CompletableFuture.completedFuture(Deadline.after(CATCH_UP_TIMEOUT))
               .thenCompose(this::confirmed)
               .thenAccept(reached -> readsBlocked = false)
-              .exceptionally(failure -> null); // retried by the next call
+              // A failure can be ignored, because the next call starts a new attempt to catch up.
+              .exceptionally(failure -> null);
     }
   }
 

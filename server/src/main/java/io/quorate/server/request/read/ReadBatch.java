@@ -37,7 +37,10 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
   private final RequestMemoryLimiter.Reservation memory;
   private final List<Bytes> keys = new ArrayList<>();
 
-  /** The futures of the valid requests, in the same order as {@link #keys}. */
+  /**
+   * The futures for the replies to the get requests that passed validation, in the same order as
+   * {@link #keys}.
+   */
   private final List<CompletableFuture<ReadReply>> validFutures = new ArrayList<>();
 
   private final List<CompletableFuture<ReadReply>> futures = new ArrayList<>();
@@ -56,7 +59,9 @@ final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<Rea
     }
   }
 
-  /** Returns whether the batch has no valid request. */
+  /**
+   * Returns whether there is nothing to read, because no request in the batch passed validation.
+   */
   boolean isEmpty() {
     return keys.isEmpty();
   }

@@ -7,7 +7,9 @@ import io.quorate.proto.v1.ConsistencyToken;
  * condition must hold before the data is read, and is checked again afterward.
  */
 sealed interface ReadCondition {
-  /** Returns the log index that the local state must have applied. */
+  /**
+   * Returns the index of the log entry that this node must have applied before it serves the read.
+   */
   long index();
 
   /**
@@ -16,7 +18,10 @@ sealed interface ReadCondition {
    */
   String method();
 
-  /** Allows reading the local state, however stale it is. */
+  /**
+   * The condition for a read without a consistency requirement. This node may serve its local
+   * data, however stale that data is.
+   */
   record Local() implements ReadCondition {
     @Override
     public long index() {

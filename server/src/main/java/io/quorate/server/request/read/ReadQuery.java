@@ -113,7 +113,7 @@ sealed interface ReadQuery {
         .build();
   }
 
-  /** Reads a single key. */
+  /** A query that reads the value of a single key. */
   record SingleKey(Bytes key, RequestMemoryLimiter.Reservation memory) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
@@ -213,7 +213,7 @@ sealed interface ReadQuery {
     }
   }
 
-  /** Reads a single lease. */
+  /** A query that looks up one lease by its ID. */
   record SingleLease(long id) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {

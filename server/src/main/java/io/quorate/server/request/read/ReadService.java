@@ -50,7 +50,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
    */
   private static final Duration INDEX_RETRY = Duration.ofMillis(100);
 
-  /** How long a read waits before it tries again to reserve memory. */
+  /**
+   * How long a read waits before it retries after the node's memory limit for requests was
+   * reached.
+   */
   private static final Duration MEMORY_RETRY = Duration.ofMillis(100);
 
   /**
@@ -69,7 +72,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   private final Executor executor;
 
-  /** Runs single-key reads, which are usually served from memory. */
+  /**
+   * The executor for single-key reads, which are fast because they are usually served from memory.
+   */
   private final ExecutorService shortReads =
       Executors.newThreadPerTaskExecutor(NodeThreads.virtual().factory());
 
@@ -165,7 +170,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     barrier.catchUp();
   }
 
-  /** Returns the number of snapshots that are currently pinned by scans. */
+  /** Returns the number of database snapshots that are being kept open for paginated scans. */
   public int pinnedScans() {
     return cursors.size();
   }
@@ -271,7 +276,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   private static ReadReply pinnedPage(
       ScanRange range, PageToken token, ScanCursorTable.Pin pin, RequestContext call) {
-    if (call.deadline().isPast()) { // The client has probably retried already.
+    // Do not read the page after the deadline, because the client has probably stopped waiting and
+    // sent the request again.
+    if (call.deadline().isPast()) {
       throw RequestException.timeout(
           Outcome.NOT_APPLIED, "the deadline passed while waiting for earlier pages of this scan");
     }

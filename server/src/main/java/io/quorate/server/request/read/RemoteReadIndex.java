@@ -96,7 +96,7 @@ final class RemoteReadIndex {
     String leader = consensus.leadership().leader();
     for (PendingRequest pending : inFlight) {
       if (!pending.leader.equals(leader)) {
-        // Complete asynchronously, because dependent actions must not block this thread.
+        // Fail the future on another thread, because its callbacks could otherwise block this one.
         var _ =
             pending.response.completeAsync(
                 () -> {

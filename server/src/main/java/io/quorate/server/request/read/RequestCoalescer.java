@@ -17,9 +17,10 @@ final class RequestCoalescer<T> {
   private boolean running; // guarded by this
 
   /**
-   * Creates a coalescer.
+   * Creates a coalescer that lets concurrent callers share executions of the given operation.
    *
-   * @param round starts a round and returns a future that must complete in bounded time
+   * @param round starts one execution of the operation and returns a future that must complete in
+   * bounded time
    */
   RequestCoalescer(Supplier<CompletableFuture<T>> round) {
     this.round = round;

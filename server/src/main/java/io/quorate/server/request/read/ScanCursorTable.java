@@ -150,7 +150,9 @@ final class ScanCursorTable implements AutoCloseable {
   private void closeQuietly(Pin pin) {
     try {
       pin.close();
-    } catch (RuntimeException e) { // rethrowing would cancel the periodic task
+    } catch (RuntimeException e) {
+    // Only log the failure, because an exception would cancel the periodic task that releases
+    // idle snapshots.
       LOG.warn("failed to close a pinned scan snapshot", e);
     }
   }
@@ -189,7 +191,10 @@ final class ScanCursorTable implements AutoCloseable {
       this.header = header;
     }
 
-    /** Returns the response header of the first page, which also applies to all later pages. */
+    /**
+     * Returns the response header of the scan's first page. Later pages reuse it, because they are
+     * read from the same snapshot.
+     */
     ResponseHeader header() {
       return header;
     }
@@ -204,7 +209,8 @@ final class ScanCursorTable implements AutoCloseable {
      */
     synchronized <T> CompletableFuture<T> runSerially(Supplier<T> page, Executor executor) {
       CompletableFuture<T> next = last.handleAsync((_, _) -> page.get(), executor);
-      last = next.handle((_, _) -> true); // do not retain the page in memory
+      // Discard the result, so that this field does not keep a whole page of records in memory.
+      last = next.handle((_, _) -> true);
       return next;
     }
 
@@ -228,7 +234,8 @@ final class ScanCursorTable implements AutoCloseable {
     }
 
     /**
-     * Marks the scan as finished. The snapshot is retained briefly in case the last reply is lost.
+     * Marks the scan as finished. Its snapshot stays open briefly, so that the client can request
+     * the last page again if the reply is lost.
      */
     void markFinished() {
       finished = true;

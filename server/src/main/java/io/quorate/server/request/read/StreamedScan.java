@@ -17,7 +17,8 @@ final class StreamedScan implements ReadApi.PinnedScan {
   private final ResponseHeader header;
   private final ScanCursorTable.@Nullable Pin pin;
   private final ReadErrorMapper failures;
-  private boolean first = true; // true until the first page has been returned
+  // This flag is true until next() has returned the first page, which was read in advance.
+  private boolean first = true;
   private RangeScanPage last;
   private int remaining;
 

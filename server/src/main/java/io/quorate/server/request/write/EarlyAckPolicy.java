@@ -80,10 +80,11 @@ public final class EarlyAckPolicy {
   }
 
   /**
-   * Creates a policy.
+   * Creates the policy that decides which puts the leader may acknowledge to clients before they
+   * are committed.
    *
-   * @param enabled returns whether the leader may acknowledge puts before they are committed;
-   *     evaluated once per Raft term
+   * @param enabled returns whether such early acknowledgment is allowed at all; evaluated once per
+   * Raft term
    */
   public EarlyAckPolicy(BooleanSupplier enabled, SessionLookup sessions) {
     this.enabled = enabled;

@@ -79,7 +79,10 @@ public final class Proposer implements AutoCloseable {
    */
   private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
 
-  /** The log position and the result of a proposed command. */
+  /**
+   * The outcome of a proposed command: the term and index of its log entry, and the result that
+   * the state machine returned.
+   */
   public record ProposalResult(long term, long entryIndex, AppliedCommand applied) {
     /** Returns whether the command is on the leader's disk but not yet known to be committed. */
     boolean isTentative() {
@@ -134,12 +137,17 @@ public final class Proposer implements AutoCloseable {
   private final Ticker.Registration deadlineTask;
   private volatile boolean closed;
 
-  /** The command that the proposer thread has dequeued but cannot submit yet. */
+  /**
+   * The command that the proposer thread has taken from the queue but not yet submitted to Raft,
+   * for example because a newly elected leader is not ready to serve.
+   */
   private volatile @Nullable Item dequeued;
 
-  // Accessed only by the proposer thread.
+  // The following four fields need no lock, because only the proposer thread accesses them.
   private long clockTerm = -1;
-  private boolean acknowledgesEarly; // decided once per Raft term
+  // This flag says whether puts may be acknowledged before they are committed. It is set once per
+  // Raft term.
+  private boolean acknowledgesEarly;
   private long readyWaitTerm = -1;
   private long readyWaitStartNanos;
 
@@ -173,7 +181,7 @@ public final class Proposer implements AutoCloseable {
      */
     private int retryBatchSize;
 
-    /** The position of the command within its log entry. */
+    /** The position of this command in the batch of commands that form one log entry. */
     private int offset;
 
     /**
@@ -239,7 +247,10 @@ public final class Proposer implements AutoCloseable {
      */
     volatile boolean acknowledged;
 
-    /** Creates an empty batch for a log entry with the given format version. */
+    /**
+     * Creates an empty batch of commands, to be encoded as a log entry in the given format
+     * version.
+     */
     Batch(int version) {
       this.version = version;
     }
@@ -290,10 +301,11 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Creates and starts a proposer.
+   * Creates a proposer and starts its thread, which batches queued commands into Raft log entries.
    *
    * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
-   * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
+   * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are
+   * committed
    */
   public Proposer(
       Consensus consensus,
@@ -320,7 +332,10 @@ public final class Proposer implements AutoCloseable {
     this.deadlineTask = ticker.register(this::failExpired);
   }
 
-  /** Proposes a command that originates on this node. Callbacks on the future must not block. */
+  /**
+   * Queues a command that originates on this node, to be appended to the Raft log. Callbacks on
+   * the returned future must not block.
+   */
   public CompletableFuture<ProposalResult> propose(Command command, Deadline deadline) {
     Item item = new Item(ProposedCommand.of(command), 64, deadline, AsyncCalls.REPLIES);
     propose(List.of(item));
@@ -390,7 +405,9 @@ public final class Proposer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      rejectWaiting(); // in case close() was interrupted
+      // Fail the queued commands here as well as in close(), which returns without waiting for this
+      // thread if it is interrupted.
+      rejectWaiting();
     }
   }
 

@@ -53,12 +53,13 @@ public final class WriteConcernWaiter {
   }
 
   /**
-   * Creates an instance.
+   * Creates an object that makes writes wait until enough members have stored them to satisfy
+   * their write concern.
    *
    * @param joining tests whether the learner with a given ID is joining as a future voter; writes
-   *     do not wait for such learners
-   * @param witness tests whether a member is a witness, which counts toward the commit but not
-   *     toward write concerns
+   * do not wait for such learners
+   * @param witness tests whether a member is a witness (a voter that stores no data), which counts
+   * toward the commit but not toward write concerns
    */
   public WriteConcernWaiter(
       Consensus consensus,
@@ -84,7 +85,10 @@ public final class WriteConcernWaiter {
             : requested;
   }
 
-  /** Returns the default write concern of the current replication mode. */
+  /**
+   * Returns the write concern for requests that do not specify one. It depends on the cluster's
+   * replication mode.
+   */
   Concern defaultConcern() {
     return consensus.commitPolicy().defaultConcern();
   }
@@ -101,7 +105,10 @@ public final class WriteConcernWaiter {
                 || requested.getKind() == Concern.Kind.LOCAL));
   }
 
-  /** Returns a list that contains only this node's name. */
+  /**
+   * Returns the list of acknowledging members for a write that only the leader has stored. The
+   * list contains just this node's name.
+   */
   List<String> leaderOnly() {
     return List.of(consensus.membership().nameOf(consensus.self()));
   }

@@ -68,10 +68,10 @@ public final class WriteForwarder implements WriteApi {
   private final AtomicLong bytes = new AtomicLong();
 
   /**
-   * Creates a forwarder.
+   * Creates a forwarder that sends the writes received by this node to the leader.
    *
    * @param unreachablePrimary supplies the error message that tells clients what to do while this
-   *     replica cannot reach its primary
+   * replica cannot reach its primary
    */
   public WriteForwarder(
       Consensus consensus,
@@ -322,7 +322,7 @@ public final class WriteForwarder implements WriteApi {
     final Executor replyExecutor;
     final CompletableFuture<WriteReply> reply = new CompletableFuture<>();
 
-    /** The error that caused the most recent retry. */
+    /** The error from the most recent failed attempt to forward this write to the leader. */
     volatile RequestException rejection = RequestException.unavailable("not tried yet");
 
     /** Whether the write may have been sent to the leader. Set before it is sent. */

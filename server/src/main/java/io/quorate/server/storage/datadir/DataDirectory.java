@@ -174,7 +174,10 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return previous;
   }
 
-  /** Upgrades {@code node.json} and the directory layout to the current format. */
+  /**
+   * Upgrades a data directory written by an older Quorate version, including its identity file
+   * {@code node.json}, to the current format.
+   */
   private static NodeIdentityRecord upgradeLayout(Path root, NodeIdentityRecord stored)
       throws IOException {
     NodeIdentityRecord record = stored.withFormat(NodeIdentityRecord.FORMAT);
@@ -514,7 +517,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       vote.load(file);
       return TermHistory.epochOf(Long.parseLong(vote.getProperty("term"))) < epoch.epoch();
     } catch (IOException | NumberFormatException e) {
-      return false; // opening the log reports the error later
+      // The error can be ignored here, because it is reported later, when the Raft log is opened.
+      return false;
     }
   }
 

@@ -38,7 +38,9 @@ public final class DataDirectoryBuilder implements AutoCloseable {
   public static DataDirectoryBuilder create(Path root, String cluster, String name)
       throws IOException {
     DurableFiles.createDirectories(root);
-    requireEmpty(root); // check before creating the lock file
+    // Check before locking too, so that no lock file is created in a directory that holds other
+    // data.
+    requireEmpty(root);
     DirectoryLock lock = DirectoryLock.acquire(root);
     try {
       requireEmpty(root);

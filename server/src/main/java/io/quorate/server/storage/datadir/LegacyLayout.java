@@ -57,7 +57,9 @@ final class LegacyLayout {
               .formatted(from, to));
     }
     try {
-      if (Files.isSymbolicLink(from)) { // moving would break a relative link
+      // Recreate a symbolic link instead of moving it, because a relative link would break in its
+      // new location.
+      if (Files.isSymbolicLink(from)) {
         Files.createSymbolicLink(to, from.toRealPath());
         DurableFiles.sync(Objects.requireNonNull(to.getParent()));
         DurableFiles.delete(from);

@@ -31,7 +31,10 @@ final class Ballast {
     return sizeBytes == 0 || Files.exists(file);
   }
 
-  /** Returns the number of bytes needed to create the ballast file, or 0 if it exists. */
+  /**
+   * Returns the disk space needed to create this space-reserving file, in bytes, or 0 if the file
+   * already exists.
+   */
   long missingBytes() {
     return isPresent() ? 0 : sizeBytes;
   }
@@ -72,7 +75,10 @@ final class Ballast {
     deleteTempFile();
   }
 
-  /** Deletes the partial file that a killed process may have left behind. */
+  /**
+   * Deletes the temporary file that remains if the process was killed while it was creating the
+   * space-reserving file.
+   */
   void deleteTempFile() throws IOException {
     Files.deleteIfExists(tempFile);
   }

@@ -175,7 +175,8 @@ public final class DiskSpaceMonitor implements AutoCloseable {
     try {
       listener.onChange(next, usable);
     } catch (RuntimeException e) {
-      // An uncaught exception would cancel the polling task.
+      // Only log the listener's exception, because rethrowing it would cancel the task that polls
+      // the free space.
       LOG.error("disk space listener failed on state {}", next, e);
     }
   }

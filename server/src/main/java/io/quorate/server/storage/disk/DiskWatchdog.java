@@ -43,13 +43,13 @@ public final class DiskWatchdog implements AutoCloseable {
     void onChange(DiskHealth health, String reason, long sinceNanos);
   }
 
-  /** Performs one write and returns once it is durable. */
+  /** A test write to the disk, which returns once the data is durable. */
   @FunctionalInterface
   interface Probe {
     void write() throws IOException;
   }
 
-  /** The status of the current or most recent probe write. */
+  /** The status of the current or most recent test write to the disk. */
   private record Attempt(long startNanos, boolean done, long durationNanos, String failure) {}
 
   private final Probe probe;
@@ -111,12 +111,15 @@ public final class DiskWatchdog implements AutoCloseable {
     return health;
   }
 
-  /** Returns whether the last probe write succeeded and the current one is not overdue. */
+  /**
+   * Returns whether the last test write to the disk succeeded and the current one has not exceeded
+   * the stall threshold.
+   */
   public boolean canWrite() {
     return health == DiskHealth.HEALTHY;
   }
 
-  /** Returns the duration of the last completed probe write. */
+  /** Returns how long the last completed test write to the disk took. */
   public Duration lastWriteDuration() {
     return Duration.ofNanos(attempt.durationNanos());
   }
@@ -171,7 +174,8 @@ public final class DiskWatchdog implements AutoCloseable {
     }
     if (!now.done()) {
       hangingNanos += elapsedNanos;
-      // Keep the previous health until this probe completes or exceeds the threshold.
+      // A test write is still running. Report a change in disk health only once the write has
+      // completed or has exceeded the stall threshold.
       if (hangingNanos > threshold.toNanos()) {
         transitionTo(
             DiskHealth.STALLED,
@@ -200,7 +204,8 @@ public final class DiskWatchdog implements AutoCloseable {
     try {
       listener.onChange(next, reason, sinceNanos);
     } catch (RuntimeException e) {
-      // An uncaught exception would stop the watcher thread.
+      // Only log the listener's exception, because rethrowing it would stop the thread that
+      // monitors the disk.
       LOG.error("disk health listener failed on state {}", next, e);
     }
   }

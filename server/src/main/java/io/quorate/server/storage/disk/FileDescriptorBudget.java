@@ -65,7 +65,10 @@ public final class FileDescriptorBudget {
   private final LongSupplier count;
   private final LongSupplier nanoTime;
 
-  /** The number of open descriptors at the last count, plus the connections admitted since. */
+  /**
+   * The estimated number of open file descriptors: the last measured count, plus the connections
+   * accepted since then.
+   */
   @GuardedBy("this")
   private long open;
 
@@ -83,7 +86,8 @@ public final class FileDescriptorBudget {
   private final SequencedMap<Runnable, Long> idleConnections = new LinkedHashMap<>();
 
   /**
-   * Creates a tracker with the given sources of descriptor counts.
+   * Creates a budget that limits new connections when the process is running out of file
+   * descriptors.
    *
    * @param limit the supplier of the descriptor limit, which may change at run time
    * @param count the supplier of the current number of open descriptors
@@ -146,7 +150,10 @@ public final class FileDescriptorBudget {
     return evicted;
   }
 
-  /** Exempts a connection from eviction, because it has sent data or has closed. */
+  /**
+   * Stops treating a connection as idle, because it has sent data or has closed. Only idle
+   * connections are evicted to free file descriptors.
+   */
   public synchronized void onActiveOrClosed(Runnable close) {
     idleConnections.remove(close);
   }

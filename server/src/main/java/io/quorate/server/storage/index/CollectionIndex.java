@@ -62,7 +62,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   /** The name of the Lucene field that stores each key, both as a term and as a doc value. */
   static final String KEY = "key";
 
-  /** The number of pending document changes at which reading the change log pauses. */
+  /**
+   * The maximum number of changed documents that may wait to be indexed. At this limit, the index
+   * stops reading further changes.
+   */
   private static final int MAX_PENDING = 20_000;
 
   private static final int BATCH_SIZE = 500;
@@ -78,7 +81,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   private final Path directory;
 
-  /** Protects the files of a commit from deletion while they are being hard-linked. */
+  /**
+   * The deletion policy that keeps Lucene from deleting a commit's files while they are being
+   * hard-linked for transfer to another node.
+   */
   private final SnapshotDeletionPolicy commits =
       new SnapshotDeletionPolicy(new KeepOnlyLastCommitDeletionPolicy());
 
@@ -155,10 +161,14 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       opened = DirectoryReader.open(writer);
       this.reader = opened;
       for (LeafReaderContext leaf : reader.leaves()) {
-        leaf.reader().checkIntegrity(); // Lucene verifies checksums only on merge
+        // Verify the checksums now, because Lucene would otherwise detect a corrupt segment only
+        // when merging it.
+        leaf.reader().checkIntegrity();
       }
     } catch (IOException | RuntimeException e) {
-      IOUtils.closeWhileHandlingException(opened); // unmaps its files
+      // Close the reader and the writer, so that the index files are unmapped and Lucene's write
+      // lock is released.
+      IOUtils.closeWhileHandlingException(opened);
       writer.rollback(); // releases the write lock
       throw e;
     }
@@ -225,7 +235,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     documents = count;
   }
 
-  /** Sets whether the disk has space for optional writes such as merges. */
+  /**
+   * Sets whether the disk has enough free space for optional index writes, such as Lucene segment
+   * merges.
+   */
   final void setHasRoom(boolean hasRoom) {
     this.hasRoom = hasRoom;
   }
@@ -284,7 +297,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return pending.size() < MAX_PENDING && !hasGap ? lastReadChange + 1 : 0;
   }
 
-  /** Queues the documents affected by a contiguous run of change records for indexing. */
+  /**
+   * Queues documents for reindexing, given consecutive records from the log of recent data
+   * changes.
+   */
   void onChanges(List<ChangeRecord> changes) {
     if (nextChangeToRead() == 0 || changes.getLast().counter() <= lastReadChange) {
       return;
@@ -344,7 +360,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     } else if (!pending.isEmpty() && isRefreshDue) {
       indexPending(view);
     } else if (isRefreshDue && !reader.isCurrent()) {
-      refresh(position.at(view, lastReadChange)); // picks up completed merges
+      // No documents are waiting, but refresh the reader so that searches use the segments that
+      // Lucene has merged.
+      refresh(position.at(view, lastReadChange));
     }
     progress = estimateProgress();
     // Spend very little time on optional work, such as the search for unreachable vectors, until
@@ -582,7 +600,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   public void close() throws IOException {
     try {
       if (!unrefreshedKeys.isEmpty()) {
-        position = position.unknown(); // indexing was interrupted partway
+        // Indexing stopped in the middle of a batch, so the index does not match any single version
+        // of the data.
+        position = position.unknown();
       }
       if (writer.hasUncommittedChanges()) {
         commit();
@@ -590,7 +610,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     } finally {
       unpublish();
       reader.decRef();
-      writer.rollback(); // aborts running merges
+      // Use rollback() to close the writer, because it aborts running merges instead of waiting for
+      // them.
+      writer.rollback();
     }
   }
 }

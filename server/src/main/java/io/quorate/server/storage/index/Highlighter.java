@@ -18,7 +18,10 @@ final class Highlighter {
   /** The number of context characters shown before the first match in an excerpt. */
   private static final int LEADING_CONTEXT_CHARS = 40;
 
-  /** The number of leading characters of a text that are searched for matches. */
+  /**
+   * The maximum number of characters, counted from the start of a text, that are searched for
+   * terms to highlight.
+   */
   private static final int MAX_ANALYZED_CHARS = 50_000;
 
   private final List<String> fields;

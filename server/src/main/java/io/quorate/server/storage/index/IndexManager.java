@@ -109,7 +109,10 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
 
   private record StateVersion(TermIndex applied, long generation) {}
 
-  /** The number of times that an index has failed, and the time of the next attempt. */
+  /**
+   * The number of times that a search index has failed, and the earliest time at which it may be
+   * rebuilt.
+   */
   private record Failure(int count, long untilNanos) {
     static Failure after(@Nullable Failure before) {
       int count = before == null ? 1 : before.count + 1;
@@ -194,7 +197,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         (collection, index) -> {
           try {
             links.add(index.link(target, SnapshotIndexFiles.name(kind.name, collection, "")));
-          } catch (IOException e) { // the index may be closing
+          } catch (IOException e) {
+          // The index may be in the process of closing. Skip it, because the receiving node can
+          // rebuild it.
             LOG.warn(
                 "cannot include the {} index of collection {} in the snapshot: {}",
                 kind.name,
@@ -206,7 +211,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   private void poll() throws Exception {
-    var current = new StateVersion(state.applied(), state.generation()); // read before the view
+    // Read the data's version before opening the view, so that a write applied in between is never
+    // mistaken for one that has been indexed.
+    var current = new StateVersion(state.applied(), state.generation());
     boolean isDamaged = indexes.values().stream().anyMatch(CollectionIndex::isDamaged);
     boolean shouldReconcile = System.nanoTime() - lastReconcileNanos > RECONCILE_INTERVAL_NANOS;
     if ((current.equals(indexedVersion) && !isDamaged) || (indexes.isEmpty() && !shouldReconcile)) {
@@ -218,7 +225,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
     try (StateView view = state.view()) {
       if (state.generation() != current.generation) {
-        return; // a full sync has just replaced the data
+        // A snapshot from another node has just replaced the data, so start over at the next poll.
+        return;
       }
       ExecutorService chosen = System.nanoTime() - boostUntilNanos < 0 ? boostedWorker : worker;
       boolean isDone =
@@ -242,7 +250,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private boolean catchUp(StateView view, long generation, boolean shouldReconcile)
       throws IOException {
     if (shouldReconcile) {
-      lastReconcileNanos = System.nanoTime(); // on failure, retry in a second
+      // Record the time first, so that a failed reconcile() is retried after a second rather than
+      // at every poll.
+      lastReconcileNanos = System.nanoTime();
     }
     boolean isDone = shouldReconcile && reconcile(view.read(IndexedContent::all), generation);
     var attached = new HashMap<Long, I>();
@@ -262,7 +272,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         return true;
       }
       index.setHasRoom(hasRoom);
-      if (maySweep || !index.isSweeping()) { // one full scan at a time saves memory
+      // To save memory, let only one index at a time rescan all of its documents.
+      if (maySweep || !index.isSweeping()) {
         maySweep &= !index.isSweeping();
         isBusy |= runStep(each.getKey(), () -> index.step(view));
       }
@@ -297,7 +308,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
   }
 
-  /** An index operation that may fail. */
+  /** An operation on a search index. If it fails, the index is closed and rebuilt. */
   private interface Step {
     boolean run() throws IOException;
   }
@@ -436,7 +447,10 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
   }
 
-  /** Stops indexing and commits all indexes for the next startup. */
+  /**
+   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse
+   * them.
+   */
   @Override
   public void close() {
     closing = true;

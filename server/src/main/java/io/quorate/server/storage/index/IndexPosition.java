@@ -24,11 +24,11 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   /** The format version of the index fields. An index with a different version is rebuilt. */
   private static final String FORMAT = "2";
 
-  /** The position of an empty index. */
+  /** The position of an empty search index, which reflects none of the node's data yet. */
   static final IndexPosition NONE = new IndexPosition(0, 0, 0, TermIndex.NONE, 0);
 
   /**
-   * Reads the position of an open index.
+   * Reads from an open Lucene index which version of the data that index reflects.
    *
    * @throws IOException if the index has a different format version
    */
@@ -42,7 +42,8 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   }
 
   /**
-   * Reads the position of the closed index in a directory.
+   * Reads from the closed Lucene index in a directory which version of the data that index
+   * reflects.
    *
    * @throws IOException if the index is missing, unreadable or has a different format version
    */

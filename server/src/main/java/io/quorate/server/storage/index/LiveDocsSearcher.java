@@ -86,7 +86,8 @@ final class LiveDocsSearcher extends IndexSearcher {
     for (Segment each : segments) {
       all += each.statistics.docFreq(term, each.hidden);
     }
-    all = Math.max(1, all); // Lucene rejects a frequency of 0
+    // Report at least one matching document, because Lucene rejects a document frequency of 0.
+    all = Math.max(1, all);
     return new TermStatistics(term.bytes(), all, all);
   }
 

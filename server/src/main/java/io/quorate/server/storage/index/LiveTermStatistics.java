@@ -92,7 +92,8 @@ final class LiveTermStatistics {
   }
 
   /**
-   * Returns the lengths of a field across the live documents.
+   * Returns how many non-deleted documents have the field, and the total number of terms in that
+   * field.
    *
    * @param hidden the sorted IDs of additional documents to exclude
    */
@@ -142,7 +143,10 @@ final class LiveTermStatistics {
     return SmallFloat.byte4ToInt((byte) norms.longValue());
   }
 
-  /** Returns the number of live documents that contain the term, excluding the hidden ones. */
+  /**
+   * Returns the number of non-deleted documents that contain the term, excluding those whose IDs
+   * are in {@code hidden}.
+   */
   int docFreq(Term term, int[] hidden) throws IOException {
     Integer found = docFreqCache.get(term);
     if (found == null) {

@@ -44,11 +44,11 @@ public final class SearchIndexes implements AutoCloseable {
   private final IndexManager<TextFields, TextIndex> words;
 
   /**
-   * Starts maintaining the indexes of a group.
+   * Starts maintaining the vector and full-text indexes for the documents of a Raft group.
    *
-   * @param directory the group's directory
+   * @param directory the Raft group's directory
    * @param diskIsFull whether the disk is full, in which case no index is rebuilt
-   * @param onCorruption the callback to invoke if the state is found to be corrupt
+   * @param onCorruption the callback to invoke if the node's data is found to be corrupt
    */
   public SearchIndexes(
       Path directory,
@@ -144,7 +144,10 @@ public final class SearchIndexes implements AutoCloseable {
     }
   }
 
-  /** Stops indexing and commits all indexes for the next startup. */
+  /**
+   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse
+   * them.
+   */
   @Override
   public void close() {
     vectors.close();

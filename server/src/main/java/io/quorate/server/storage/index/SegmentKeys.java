@@ -18,7 +18,9 @@ final class SegmentKeys {
   }
 
   Bytes of(int document) throws IOException {
-    if (values == null || values.docID() > document) { // doc values only iterate forward
+    // Lucene's doc values iterator only moves forward, so reading an earlier document requires a
+    // new iterator.
+    if (values == null || values.docID() > document) {
       values = leaf.reader().getBinaryDocValues(CollectionIndex.KEY);
     }
     if (values == null || !values.advanceExact(document)) {

@@ -64,7 +64,8 @@ final class SnapshotIndexFiles {
         }
       }
     } catch (IOException e) {
-      DurableFiles.deleteTree(all(groupDirectory)); // a partial index is useless
+      // Delete all unpacked files, because an index with missing files cannot be used.
+      DurableFiles.deleteTree(all(groupDirectory));
       throw e;
     }
   }
@@ -76,7 +77,9 @@ final class SnapshotIndexFiles {
   static void link(Path from, Path to) throws IOException {
     try {
       Files.createLink(to, from);
-    } catch (IOException | UnsupportedOperationException e) { // for example, across file systems
+    } catch (IOException | UnsupportedOperationException e) {
+    // Fall back to copying, because hard links are not always possible, for example across file
+    // systems.
       Files.copy(from, to);
     }
   }

@@ -43,7 +43,8 @@ final class TextAnalyzer extends Analyzer {
     /** ICU segmentation and folding, with unigrams and bigrams for Chinese, Japanese and Korean. */
     V2;
 
-    // Each Analyzer is thread-safe and behaves as a constant.
+    // The warning about mutable enum fields is suppressed, because each analyzer is thread-safe
+    // and its behavior never changes.
     @SuppressWarnings("ImmutableEnumChecker")
     private final List<TextAnalyzer> analyzers =
         List.of(
@@ -109,7 +110,8 @@ final class TextAnalyzer extends Analyzer {
 
   private static byte[] charTypes() {
     byte[] kinds = WordDelimiterIterator.DEFAULT_WORD_DELIM_TABLE.clone();
-    kinds['\''] = WordDelimiterIterator.ALPHA; // keeps "don't" as one term
+    // Treat the apostrophe as a letter, so that a word such as "don't" remains one term.
+    kinds['\''] = WordDelimiterIterator.ALPHA;
     return kinds;
   }
 

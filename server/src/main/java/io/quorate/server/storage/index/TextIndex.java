@@ -86,7 +86,8 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
     } else if (unrefreshedKeys.containsKey(id) || !hash(current).equals(docValue(id, HASH_FIELD))) {
       writer.updateDocument(term(id), document(id, current));
     } else {
-      return; // the document's text is already indexed
+      // The index already contains the document's current text, so there is nothing to update.
+      return;
     }
     unrefreshedKeys.put(id, !current.isEmpty());
   }

@@ -54,7 +54,10 @@ final class TextQueryBuilder {
   private final TextQuery request;
   private final TextAnalyzer.Version analyzers;
 
-  /** The clauses for the words of the query. All must match if the search asks for all words. */
+  /**
+   * The Lucene clauses for the words of the query. A document must match every clause if the
+   * search request requires all words.
+   */
   private final Set<Query> words = new LinkedHashSet<>();
 
   /**
@@ -99,7 +102,9 @@ final class TextQueryBuilder {
     if (words.isEmpty() && !request.hybrid()) {
       throw new InvalidCommandException("\"" + request.text() + "\" has no word to search for");
     }
-    var query = new BooleanQuery.Builder(); // matches nothing if it has no clauses
+    // A hybrid (text and vector) search may have no words. The Lucene query then has no clauses and
+    // matches nothing.
+    var query = new BooleanQuery.Builder();
     words.forEach(word -> query.add(word, request.matchAll() ? Occur.MUST : Occur.SHOULD));
     pairs.forEach(pair -> query.add(pair, Occur.SHOULD));
     return query.build();
@@ -127,7 +132,10 @@ final class TextQueryBuilder {
     }
   }
 
-  /** Analyzes text with identifiers split into parts, and with identifiers kept whole. */
+  /**
+   * Returns two tokenizations of the text: one in which identifiers such as {@code getUserById}
+   * are split into parts, and one in which they are kept whole.
+   */
   private List<List<Token>> forms(String text) {
     return Stream.of(analyzers.parts(), analyzers.wholeWords())
         .map(analyzer -> analyzer.tokens(text).stream().filter(each -> !each.isBigram()).toList())

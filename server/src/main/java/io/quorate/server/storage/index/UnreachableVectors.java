@@ -21,7 +21,8 @@ import org.apache.lucene.util.Bits;
  */
 final class UnreachableVectors {
   /**
-   * The maximum number of extra entry points per segment. More would slow searches down too much.
+   * The maximum number of unreachable vectors per Lucene segment that are used as extra entry
+   * points into the HNSW graph. More would slow searches down too much.
    */
   private static final int MAX_PER_SEGMENT = 5_000;
 
@@ -70,8 +71,8 @@ final class UnreachableVectors {
   }
 
   /**
-   * Checks the reachability of new vectors for up to the given time. Returns true if all have been
-   * checked.
+   * Checks whether an HNSW graph search can reach each newly indexed vector, for up to the given
+   * time. Returns true if all vectors have been checked.
    */
   boolean checkNewVectors(DirectoryReader reader, long nanos) throws IOException {
     long startNanos = System.nanoTime();

@@ -37,7 +37,10 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   /** The value stored instead of a document ID if several documents share the vector. */
   private static final BytesRef MULTIPLE_HOLDERS = new BytesRef();
 
-  /** The heap bytes needed per vector while a merge builds a graph. */
+  /**
+   * The number of heap bytes that Lucene needs per vector while a segment merge builds an HNSW
+   * graph.
+   */
   private static final int GRAPH_BYTES_PER_VECTOR = 400;
 
   /**
@@ -164,7 +167,8 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
 
   private VectorSimilarityFunction similarity() {
     return switch (vectors.metric()) {
-      case COSINE -> VectorSimilarityFunction.DOT_PRODUCT; // vectors are normalized
+      // Vectors are normalized to unit length, so their dot product equals their cosine similarity.
+      case COSINE -> VectorSimilarityFunction.DOT_PRODUCT;
       case DOT -> VectorSimilarityFunction.MAXIMUM_INNER_PRODUCT;
       case EUCLIDEAN, UNRECOGNIZED -> VectorSimilarityFunction.EUCLIDEAN;
     };

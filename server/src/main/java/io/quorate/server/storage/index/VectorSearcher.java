@@ -142,7 +142,8 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
     float[] scaled = new float[vector.length];
     for (int i = 0; i < scaled.length; i++) {
-      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f); // avoids float overflow
+      // Clamp each component, so that computing a similarity score cannot overflow a float.
+      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f);
     }
     return scaled;
   }

@@ -24,7 +24,8 @@ public final class ApplyScheduler {
   private long batchEndIndex = -1;
 
   /**
-   * Creates a scheduler whose first batch starts without delay.
+   * Creates a scheduler that makes a follower apply committed log entries in batches. The first
+   * batch starts without delay.
    *
    * @param isFollower whether another node is currently the leader
    * @param sleeper a function that sleeps for at most the given number of nanoseconds
@@ -41,7 +42,10 @@ public final class ApplyScheduler {
     this.batchStartNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
   }
 
-  /** Blocks until the entry at the given index should be applied. */
+  /**
+   * Blocks until it is time to apply the committed log entry at the given index. A follower may
+   * wait briefly, so that it applies entries in batches.
+   */
   public void await(long index) {
     if (index <= batchEndIndex) {
       return;

@@ -75,7 +75,7 @@ public final class LocalState implements StateAccess {
     return indexes.apply(forGeneration);
   }
 
-  /** Starts serving from a newly opened engine. */
+  /** Makes a newly opened storage engine available to the rest of the server. */
   public void onOpened(Engine opened) {
     synchronized (lock) {
       engine = opened;
@@ -157,7 +157,10 @@ public final class LocalState implements StateAccess {
     return Optional.ofNullable(diskFullReason);
   }
 
-  /** Returns whether an engine is open, even if the node has halted. */
+  /**
+   * Returns whether the storage engine is open, even if the node has stopped serving its data
+   * because that data is incorrect.
+   */
   public boolean isOpen() {
     return engine != null;
   }
@@ -308,7 +311,8 @@ public final class LocalState implements StateAccess {
       waiters.add(waiter);
       lock.notifyAll();
     }
-    // Remove the waiter if the caller abandons it, for example after a timeout.
+    // If the future fails, for example because the caller timed out, remove it from the waiters so
+    // that it does not leak.
     var _ =
         waiter.future.whenComplete(
             (done, failure) -> {

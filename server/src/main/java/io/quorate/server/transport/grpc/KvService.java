@@ -116,7 +116,8 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     streams.add(stream);
     stream.open();
     InboundMemoryLimit.onExceeded(stream::abort);
-    if (closed) { // the service was closed concurrently
+    // A concurrent close() may have missed this new stream, so start shutting the stream down here.
+    if (closed) {
       stream.drain();
     }
     return stream;

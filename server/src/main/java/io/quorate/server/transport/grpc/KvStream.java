@@ -136,7 +136,8 @@ final class KvStream implements StreamObserver<ByteString> {
   private volatile boolean cancelled;
   private volatile @Nullable RequestException aborted;
 
-  // The following fields are accessed only from step().
+  // The following fields need no lock, because only step() accesses them, on the connection's
+  // event loop.
   private final List<Admitted> pendingWrites = new ArrayList<>();
   private final List<Admitted> pendingGets = new ArrayList<>();
   private CodedInputStream backlog = ByteString.EMPTY.newCodedInput();
@@ -270,7 +271,9 @@ final class KvStream implements StreamObserver<ByteString> {
       dispatchBacklog();
     }
     if (nextRequest != null || !readerKeepsUp()) {
-      return; // processing resumes when the transport is ready
+      // The client is not reading its replies fast enough. Processing resumes when gRPC can send
+      // more data.
+      return;
     }
     if ((noMoreFrames || draining) && inFlight.get() == 0 && replyQueue.isEmpty()) {
       close();

@@ -59,7 +59,8 @@ final class RequestDecoder {
    * @param type any instance of the message type
    * @throws RequestException if the message is malformed or too large, or memory is short
    */
-  @SuppressWarnings("unchecked") // the parser of a message returns messages of the same type
+  // The cast is safe, because a message's parser returns messages of the same type.
+  @SuppressWarnings("unchecked")
   static <T extends Message> T decode(
       ByteString encoded, T type, RequestMemoryLimiter.Reservation memory) {
     try {

@@ -30,7 +30,7 @@ final class ScanStream {
   private volatile @Nullable Throwable failure;
   private volatile long lastProgressAt = System.nanoTime();
 
-  // Whether the scan's snapshot has been released. Accessed only from step().
+  // This flag records whether the scan's snapshot has been released. Only step() accesses it.
   private boolean unpinned;
 
   ScanStream(SingleRequestCall<ScanPage> exchange, GrpcErrorMapper errors, Duration idleTimeout) {

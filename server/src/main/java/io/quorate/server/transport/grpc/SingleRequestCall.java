@@ -117,6 +117,6 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
 
   @Override
   public void onError(Throwable failure) {
-    // Nothing to do: gRPC has already invoked the cancel handler.
+    // No cleanup is needed here, because gRPC has already invoked the call's cancel handler.
   }
 }

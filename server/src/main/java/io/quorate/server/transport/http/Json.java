@@ -76,7 +76,10 @@ final class Json {
   private static final int TOKEN_BYTES = 160;
   private static final int VECTOR_COMPONENT_BYTES = 32;
 
-  /** The parser factory for counting tokens. It does not retain field names. */
+  /**
+   * The JSON parser factory that is used to count the tokens in a request body. It does not retain
+   * field names.
+   */
   private static final JsonFactory SCANNER =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
@@ -268,7 +271,8 @@ final class Json {
     String field =
         e.getPath().reversed().stream()
             .map(JsonMappingException.Reference::getFieldName)
-            .filter(Objects::nonNull) // list elements have no field name
+            // Skip the path elements that refer to list items, because they have no field name.
+            .filter(Objects::nonNull)
             .findFirst()
             .map(name -> "\"" + name + "\"")
             .orElse("the body");

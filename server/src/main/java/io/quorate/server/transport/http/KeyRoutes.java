@@ -99,7 +99,9 @@ final class KeyRoutes {
   private CompletableFuture<SetReply> set(SetRequest request, RequestContext context) {
     Put.Builder put =
         Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
-    KvRequestExecutor.checkConcern(request.concern); // validate before granting a lease
+    // Validate the write concern first, so that an invalid request does not leave an unused lease
+    // behind.
+    KvRequestExecutor.checkConcern(request.concern);
     return grantLease(request.ttl, context)
         .thenCompose(
             lease ->

@@ -92,7 +92,8 @@ final class Router {
       throw HttpException.invalid(
           "each % in a path must be followed by two hexadecimal digits; found " + parameter);
     }
-    if (text.indexOf('\uFFFD') >= 0) { // U+FFFD indicates invalid UTF-8
+    // The decoder replaces invalid UTF-8 with U+FFFD instead of throwing an exception.
+    if (text.indexOf('\uFFFD') >= 0) {
       throw HttpException.invalid("the path must be valid UTF-8; found " + parameter);
     }
     return text;

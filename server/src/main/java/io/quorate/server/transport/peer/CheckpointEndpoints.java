@@ -101,7 +101,7 @@ public final class CheckpointEndpoints implements Closeable {
         });
   }
 
-  /** Interrupts all calls in progress. */
+  /** Interrupts all snapshot transfer RPCs that are in progress. */
   @Override
   public void close() {
     executor.shutdownNow();

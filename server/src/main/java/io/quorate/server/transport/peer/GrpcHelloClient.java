@@ -22,10 +22,10 @@ public final class GrpcHelloClient implements DiscoveryClient {
   private final Function<String, Channel> channels;
 
   /**
-   * Creates a client.
+   * Creates a client for the RPCs that discover other nodes and ask to join their cluster.
    *
    * @param channels a function that maps an address (host:port) to a long-lived channel that
-   *     reconnects automatically
+   * reconnects automatically
    */
   public GrpcHelloClient(Function<String, Channel> channels) {
     this.channels = channels;

@@ -28,10 +28,10 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
   private final Function<String, Channel> channels;
 
   /**
-   * Creates a client.
+   * Creates a client that forwards administrative requests to other nodes.
    *
    * @param channels a function that maps an address (host:port) to a long-lived channel that
-   *     reconnects automatically
+   * reconnects automatically
    */
   public GrpcPeerAdminClient(Function<String, Channel> channels) {
     this.channels = channels;

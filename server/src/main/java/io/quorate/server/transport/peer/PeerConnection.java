@@ -55,7 +55,9 @@ final class PeerConnection {
     final PeerFrame frame;
     final Deadline deadline;
     final CompletableFuture<PeerFrame> response = new CompletableFuture<>();
-    boolean sent; // accessed only in the synchronization context
+    // This flag needs no lock, because it is accessed only in the connection's gRPC
+    // SynchronizationContext.
+    boolean sent;
 
     PendingRequest(long id, PeerFrame frame, Deadline deadline) {
       this.id = id;
@@ -261,7 +263,8 @@ final class PeerConnection {
       // peer even if the write throws.
       request.sent = true;
       write(open, request.frame);
-    } // else: sent once the handshake completes
+    }
+    // If the handshake is still in progress, the request stays pending, and onHello() sends it later.
   }
 
   private @Nullable Stream ensureStream() {
@@ -282,7 +285,8 @@ final class PeerConnection {
   private void write(Stream open, PeerFrame frame) {
     try {
       open.requests.onNext(frame);
-    } catch (IllegalStateException e) { // the stream is already closed
+    } catch (IllegalStateException e) {
+    // gRPC throws this exception if the stream has already been closed.
       discardBroken(open, "the stream is closed");
     }
   }
@@ -415,7 +419,8 @@ final class PeerConnection {
     final ManagedChannel channel;
     final long openedAt = System.nanoTime();
 
-    @SuppressWarnings("NullAway.Init") // set right after construction
+    // The field is never null when it is used, because it is assigned right after construction.
+    @SuppressWarnings("NullAway.Init")
     ClientCallStreamObserver<PeerFrame> requests;
 
     boolean handshakeDone;
@@ -451,7 +456,8 @@ final class PeerConnection {
         log.debug("node {} rejected a frame: {}", peer, frame.getError().getMessage());
       }
       if (request == null) {
-        return; // the request has already timed out
+        // Drop the response, because its request has already failed, for example with a timeout.
+        return;
       }
       if (frame.hasError() && frame.getError().getCode() == ErrorCode.WRONG_CLUSTER) {
         // The responding node belongs to another cluster. Report a connection failure instead of

@@ -60,7 +60,9 @@ public final class PeerConnectionManager
           (task, executor) -> task.run());
 
   private final Ticker.Registration sweepTask;
-  private int sweeps; // counts calls of sweep(); used by a single thread
+  // This counter lets sweep() check for membership changes only on some of its runs. A single
+  // thread uses it.
+  private int sweeps;
   private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;

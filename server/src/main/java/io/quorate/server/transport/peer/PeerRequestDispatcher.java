@@ -127,10 +127,13 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   private final class ServedStream implements StreamObserver<PeerFrame> {
-    // Guarded by its own monitor, because responses are sent from any thread.
+    // Access to this observer is synchronized on the observer itself, because responses are sent
+    // from any thread.
     private final ServerCallStreamObserver<PeerFrame> replies;
-    private String peer = ""; // the peer's ID, set by the handshake
-    private boolean handshakeDone; // accessed only by gRPC's serialized callbacks
+    // The ID of the connected peer is empty until the handshake provides it.
+    private String peer = "";
+    // This flag needs no lock, because only gRPC's callbacks access it, and they run one at a time.
+    private boolean handshakeDone;
     private boolean terminated;
 
     ServedStream(ServerCallStreamObserver<PeerFrame> replies) {

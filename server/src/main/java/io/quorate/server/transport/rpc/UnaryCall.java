@@ -43,7 +43,8 @@ public final class UnaryCall {
           },
           MoreExecutors.directExecutor());
     } catch (RuntimeException e) {
-      // The address cannot be parsed, or the channel is already closed.
+      // The call could not be started, because the address is invalid or the channel is closed.
+      // Report this like any other failure of the call.
       result.completeExceptionally(failures.apply(e));
     }
     return result;

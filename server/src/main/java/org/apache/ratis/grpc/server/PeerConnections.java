@@ -130,7 +130,8 @@ public final class PeerConnections {
     if (before == null || before.equals(address)) {
       return false;
     }
-    // Closing the old connections takes seconds.
+    // Close the connections to the old address on another thread, because closing them takes
+    // seconds and this method must not block.
     Thread.ofVirtual().name("quorate-moved-peer").start(() -> connections.resetProxy(id));
     return true;
   }

@@ -30,7 +30,8 @@ public final class CaughtUpMarker {
                     .getRaftConf()
                     .getPeer(follower.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
                 != null)) {
-      // The leader's event thread checks which followers are bootstrapping under this lock.
+      // Take the Raft member's lock, because the leader's event thread holds it while checking
+      // which followers are still catching up.
       synchronized (division) {
         // Make the leader's event thread recheck the pending membership change once the lock is
         // released. Under write load, the thread would otherwise never do so. This call must come

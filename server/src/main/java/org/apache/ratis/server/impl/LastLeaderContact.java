@@ -24,7 +24,8 @@ public final class LastLeaderContact {
                   .getRole()
                   .getFollowerState()
                   .map(state -> Duration.ofMillis(state.getLastRpcTime().elapsedTimeMs()))
-                  // The local Raft member is in the middle of a role change.
+                  // Report zero if there is no follower state, which happens while the local Raft
+                  // member is changing its role.
                   .orElse(Duration.ZERO));
       default -> Optional.empty();
     };

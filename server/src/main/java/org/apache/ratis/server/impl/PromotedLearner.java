@@ -45,7 +45,9 @@ public final class PromotedLearner implements ServerInterceptor {
             && division.get() instanceof RaftServerImpl server
             && server.getInfo().isListener()
             && append.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry)) {
-          stopElectionTimer(server).join(); // must not hold the lock here
+          // Wait for the election timer thread without holding the server lock, because that thread
+          // may need the lock to exit.
+          stopElectionTimer(server).join();
           super.onMessage(message);
           restartElectionTimer(server);
         } else {
@@ -56,7 +58,8 @@ public final class PromotedLearner implements ServerInterceptor {
   }
 
   private static CompletableFuture<Void> stopElectionTimer(RaftServerImpl server) {
-    synchronized (server) { // Ratis takes this lock for every role change
+    // Lock the server to exclude concurrent role changes, which Ratis makes under the same lock.
+    synchronized (server) {
       return server.getInfo().isListener()
           ? server.getRole().shutdownFollowerState()
           : CompletableFuture.completedFuture(null);

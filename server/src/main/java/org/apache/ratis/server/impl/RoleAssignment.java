@@ -29,12 +29,15 @@ public final class RoleAssignment {
   public static void becomeLeader(
       RaftServer.Division division, Collection<RaftPeer> members, long term) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    stopRole(server, term).join(); // must not hold the lock here
+    // Wait for the old role's threads before taking the server lock, because they may need that
+    // lock to exit.
+    stopRole(server, term).join();
     synchronized (server) {
       configure(server, members);
       server.getState().updateCurrentTerm(term);
       server.getRole().transitionRole(RaftPeerRole.FOLLOWER);
-      server.changeToCandidate(true); // persists the term
+      // Becoming a candidate also persists the term, so no separate write is needed.
+      server.changeToCandidate(true);
     }
   }
 

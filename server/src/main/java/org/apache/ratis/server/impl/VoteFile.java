@@ -40,7 +40,8 @@ public final class VoteFile {
    */
   public static void repair(RaftServer.Division division) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    // Ratis takes this lock for every change of term, vote or role outside of an election.
+    // Lock the Raft member to exclude concurrent changes. Outside an election, Ratis holds this
+    // lock for every change of term, vote or role.
     synchronized (server) {
       if (hasElection(server)) {
         return;

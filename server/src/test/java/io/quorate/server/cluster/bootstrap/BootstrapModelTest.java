@@ -155,7 +155,9 @@ class BootstrapModelTest {
     node.process = new NodeProcess(node);
   }
 
-  /** Returns the IDs of the group's voters that have entered it and have not been wiped. */
+  /**
+   * Returns the IDs of the voters that have joined the given Raft group and still have their data.
+   */
   private Set<String> liveVoters(GroupSpec group) {
     Set<String> voters = new HashSet<>();
     for (Node node : nodes) {

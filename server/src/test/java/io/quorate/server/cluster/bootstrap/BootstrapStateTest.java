@@ -56,14 +56,16 @@ class BootstrapStateTest {
   void delayedRequestFromAWipedNodeDoesNotRevalidateItsReply() {
     long sentAt = state.logicalTime();
     state.onHello(n1.identity("a2", false));
-    state.onHello(n1.identity("a1", false)); // a long-delayed request
+    // A delayed request arrives from a1, the ID that n1 had before its data was wiped.
+    state.onHello(n1.identity("a1", false));
     assertInstanceOf(BootstrapDecision.Wait.class, receive(replyWithGroup("a1"), sentAt));
   }
 
   @Test
   void delayedRequestFromAWipedNodeDoesNotBlockItsReplacement() {
     state.onHello(n1.identity("a2", false));
-    state.onHello(n1.identity("a1", false)); // a long-delayed request
+    // A delayed request arrives from a1, the ID that n1 had before its data was wiped.
+    state.onHello(n1.identity("a1", false));
     long sentAt = state.logicalTime();
     assertInstanceOf(BootstrapDecision.Enter.class, receive(replyWithGroup("a2"), sentAt));
   }

@@ -287,7 +287,8 @@ class BootstrapTest {
     Thread starting =
         Thread.startVirtualThread(
             () -> assertThrows(InterruptedException.class, n3.bootstrap::run));
-    await().until(() -> joinRequests.get() >= 2); // the first round has finished
+    // A second join request to n2 shows that n3 has tried every member at least once.
+    await().until(() -> joinRequests.get() >= 2);
     String reason = n3.bootstrap.reason();
     starting.interrupt();
     starting.join();

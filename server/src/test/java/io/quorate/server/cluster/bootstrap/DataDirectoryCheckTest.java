@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the data directory check on node n1, whose directory belongs to group "a". */
+/**
+ * Tests the check that a node's data directory belongs to the same cluster as its configured
+ * members. The node under test is n1, and its directory belongs to Raft group "a".
+ */
 class DataDirectoryCheckTest {
   private static String[] names(String text) {
     return text.isEmpty() ? new String[0] : text.split(" ", -1);

@@ -70,7 +70,10 @@ class ElectionTest {
         Thread::startVirtualThread);
   }
 
-  /** Makes b the leader in the given term and returns the resulting election record. */
+  /**
+   * Makes node b the leader in the given term, and returns the record that b adds to the election
+   * history.
+   */
   private RecordElection recordOf(long term) {
     int before = registry.elections(10).size();
     signals.withWonElection(term, "b");

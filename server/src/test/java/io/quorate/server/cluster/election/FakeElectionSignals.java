@@ -18,7 +18,7 @@ public final class FakeElectionSignals implements ElectionObservations {
   public volatile Optional<Stall> stall = Optional.empty();
   public volatile long unknownEntries;
 
-  /** Records the leader of a term. */
+  /** Records that the given node was the leader in the given Raft term. */
   public FakeElectionSignals withLeader(long term, String leader) {
     leaders.put(term, leader);
     return this;

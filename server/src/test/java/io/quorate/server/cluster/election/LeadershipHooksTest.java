@@ -92,7 +92,8 @@ class LeadershipHooksTest {
 
   @Test
   void afterACrashOnDemotionRunsOnceAnotherNodeIsKnownToLead() throws Exception {
-    awaitLog(hooks(), primary(1, true), "up 1"); // never closed, as after a crash
+    // This first instance is deliberately never closed, which simulates a crash.
+    awaitLog(hooks(), primary(1, true), "up 1");
     try (var restarted = hooks()) {
       restarted.update(Observation.UNDECIDED);
       restarted.update(primary(2, false));

@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests the reports sent by node a, which was the leader of {a, b, c} in term 5. */
+/**
+ * Tests how a former leader tells the new leader why it lost leadership. The node under test is a,
+ * which was the leader of {a, b, c} in term 5.
+ */
 class LeadershipLossReporterTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(5);
   private final FakeElectionSignals signals = new FakeElectionSignals().withWonElection(5, "a");

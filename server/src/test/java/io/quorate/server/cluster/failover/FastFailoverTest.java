@@ -79,7 +79,9 @@ class FastFailoverTest {
                   .toList());
     }
 
-    /** Simulates a new process at the same address. */
+    /**
+     * Restarts this node's peer server, so that other nodes see a new process at the same address.
+     */
     void restart() {
       server.stop();
       server.restart();
@@ -139,7 +141,10 @@ class FastFailoverTest {
     }
   }
 
-  /** Announces a resignation, as a leader with a stalled disk does. */
+  /**
+   * Makes the leader announce to its peers that it is stepping down, as it does when its disk
+   * stalls.
+   */
   private static void resign(Node leader) {
     LeadershipIntent intent =
         LeadershipIntent.newBuilder()
@@ -324,7 +329,8 @@ class FastFailoverTest {
 
       fromCut.refuse();
 
-      // n3 has received n2's report and probed the leader more than once.
+      // The new connections show that n3 has received n2's report of a lost leader and has probed
+      // the leader more than once.
       await().until(() -> fromHealthy.connections() > before + 2);
       assertEquals(List.of(), started);
     }

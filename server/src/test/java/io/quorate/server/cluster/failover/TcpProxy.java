@@ -37,7 +37,8 @@ final class TcpProxy implements AutoCloseable {
         count.incrementAndGet();
         sockets.add(in);
         sockets.add(out);
-        if (refusing) { // refuse() may have missed these sockets
+        // A concurrent call to refuse() may have missed these sockets, so close them here.
+        if (refusing) {
           breakConnections();
           return;
         }
@@ -45,7 +46,7 @@ final class TcpProxy implements AutoCloseable {
         Thread.ofVirtual().start(() -> pump(out, in));
       }
     } catch (IOException e) {
-      // The proxy was closed.
+      // Closing the proxy makes accept() throw, which is the normal way for this loop to end.
     }
   }
 
@@ -54,7 +55,7 @@ final class TcpProxy implements AutoCloseable {
         to) {
       from.getInputStream().transferTo(to.getOutputStream());
     } catch (IOException e) {
-      // Both ends are closed now.
+      // Tests break connections on purpose, and both sockets are already closed at this point.
     }
   }
 

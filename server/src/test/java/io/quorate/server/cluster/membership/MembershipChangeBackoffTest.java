@@ -10,7 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class MembershipChangeBackoffTest {
-  private long nanos = -1_000_000_000_000L; // nanoTime can be negative
+  // The fake clock starts below zero, because System.nanoTime() may be negative.
+  private long nanos = -1_000_000_000_000L;
   private final MembershipChangeBackoff backoff = new MembershipChangeBackoff(() -> nanos);
 
   private void advanceMillis(long ms) {

@@ -100,7 +100,10 @@ class MembershipTest {
     return reply.getError().getMessage();
   }
 
-  /** Wipes b and admits its new identity, b2, as a learner that is running and fully caught up. */
+  /**
+   * Simulates node b losing its data and rejoining under the new ID b2, as a learner that is
+   * running and fully caught up.
+   */
   private void wipedAndRejoined() {
     raft.unresponsive("b");
     network.startNode(B2, "");
@@ -274,7 +277,8 @@ class MembershipTest {
 
   @Test
   void aMemberThatLeftUnderAnEarlierLeaderIsRememberedAsRemoved() {
-    registry.with(D, "voter"); // simulates a removed member
+    // Node d is still registered but is no longer a Raft member, as after a removal.
+    registry.with(D, "voter");
     reconciler.tick();
     assertEquals(List.of(new ForgetNode("d", true)), registry.log);
   }
@@ -428,7 +432,8 @@ class MembershipTest {
   void responsesFromAWipedVotersAddressDoNotCountTowardAMajority() {
     wipedAndRejoined();
     raft.unresponsive("c");
-    raft.caughtUp("b"); // Ratis may attribute b2's responses to b (same address)
+    // Ratis may attribute the responses of b2 to b, because both have the same address.
+    raft.caughtUp("b");
     reconciler.tick();
     reconciler.tick();
     assertEquals(List.of("a b c | b/b2"), raft.changes);
@@ -437,7 +442,8 @@ class MembershipTest {
   @Test
   void neverReplacesALiveVoter() {
     wipedAndRejoined();
-    network.startNode(B, "group"); // the old process is still running
+    // The old process of node b is still running, so b must remain a voter.
+    network.startNode(B, "group");
     reconciler.tick();
     assertTrue(raft.membership().voters().contains("b"));
     assertFalse(raft.membership().voters().contains("b2"));
@@ -524,7 +530,10 @@ class MembershipTest {
     assertEquals(List.of("a b c | d/d2"), raft.changes);
   }
 
-  /** The unresponsive replicas may still be running behind a network partition. */
+  /**
+   * An unresponsive replica may still be running behind a network partition, where it could be
+   * promoted to primary.
+   */
   @Test
   void doesNotRemoveAReplicaWhileUnresponsiveReplicasCouldPromote() {
     raft.members(List.of(A), List.of(B, C, D)).lead(2);

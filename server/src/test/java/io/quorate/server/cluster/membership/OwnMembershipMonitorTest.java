@@ -19,7 +19,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the admission monitor on node d, a new learner in the cluster {a, b}. */
+/**
+ * Tests how a node without a leader checks that the cluster still lists it as a member. The node
+ * under test is d, a new learner in the cluster {a, b}.
+ */
 class OwnMembershipMonitorTest {
   private static final PeerAddress A = peer("a");
   private static final PeerAddress B = peer("b");
@@ -40,7 +43,10 @@ class OwnMembershipMonitorTest {
           () -> FakeNetwork.identity(D),
           removed::add);
 
-  /** Makes node a report the given members, with b as the leader. */
+  /**
+   * Makes node "a" respond to Hello requests with the given member list and with node "b" as the
+   * leader.
+   */
   private void reportMembers(PeerAddress... peers) {
     reportMembers("group", "b:0", peers);
   }

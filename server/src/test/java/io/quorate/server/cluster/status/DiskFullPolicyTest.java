@@ -10,7 +10,10 @@ import io.quorate.server.storage.disk.DiskSpace;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests the disk-full policy on node a, the leader of {a, b, c}. */
+/**
+ * Tests when the leader rejects writes because too many voters have a full disk. The node under
+ * test is a, the leader of {a, b, c}.
+ */
 class DiskFullPolicyTest {
   private final FakeReplicator raft = new FakeReplicator("a").voters("a", "b", "c").lead(3);
   private ClusterStatus status = ClusterStatus.getDefaultInstance();

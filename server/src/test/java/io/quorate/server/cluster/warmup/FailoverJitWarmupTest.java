@@ -36,7 +36,7 @@ class FailoverJitWarmupTest {
             });
   }
 
-  /** Returns the names of the live threads that would reveal an unclosed warm-up component. */
+  /** Returns the names of the live threads that the JIT warm-up could have leaked. */
   private static Set<String> threads() {
     return Thread.getAllStackTraces().keySet().stream()
         .map(Thread::getName)

@@ -21,7 +21,10 @@ class WarmupThrottleTest {
     assertEquals(4, samples.get());
   }
 
-  /** The first sample covers the time before the wait began, so the throttle must ignore it. */
+  /**
+   * The first CPU load sample covers the time before the wait began, so the throttle must ignore
+   * it.
+   */
   @Test
   void ignoresTheFirstSample() throws Exception {
     var samples = new AtomicInteger();

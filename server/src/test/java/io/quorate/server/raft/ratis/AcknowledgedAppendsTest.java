@@ -136,7 +136,8 @@ class AcknowledgedAppendsTest {
       Awaitility.await()
           .until(
               () -> {
-                later.append(0, 1); // an unready leader has no new entries to send
+                // Resend the same entries, because a leader that is not ready yet has no new ones.
+                later.append(0, 1);
                 return later.reply().getResult() == AppendResult.SUCCESS;
               });
     }

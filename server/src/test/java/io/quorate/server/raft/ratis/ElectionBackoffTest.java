@@ -26,7 +26,9 @@ class ElectionBackoffTest {
     assertEquals(1, poll());
     int[] factors = new int[12];
     for (int i = 0; i < factors.length; i++) {
-      factors[i] = nextTerm(i % 2); // a leader's own entry is not progress
+      // Every other term commits one entry. This does not count as progress, because a new leader
+      // always appends one entry of its own.
+      factors[i] = nextTerm(i % 2);
     }
     assertEquals("1 1 2 2 4 4 8 8 16 16 16 16", format(factors));
     for (int i = 0; i < factors.length; i++) {

@@ -109,7 +109,9 @@ class FailedApplyTest {
   void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
     RaftMemberLifecycle division = replicator.division();
     opened.getLast().close();
-    replicator.propose(ENTRY).get(10, TimeUnit.SECONDS); // completes before the state is written
+    // The proposal succeeds even though the store is closed, because it completes before its result
+    // is written to the store.
+    replicator.propose(ENTRY).get(10, TimeUnit.SECONDS);
     awaitFailure(division);
     assertEquals(Optional.of("an entry could not be applied"), division.failureReason());
     var rejection =
@@ -131,7 +133,9 @@ class FailedApplyTest {
   @Test
   void reportsAWriteThatCannotBeStoredAsApplied() throws Exception {
     store(ProposedCommand.of(PUT));
-    opened.getLast().close(); // the next put needs no read from the store
+    // Close the store so that writing to it fails. The next put can still compute its result,
+    // because it reads nothing from the store.
+    opened.getLast().close();
     var reported =
         assertInstanceOf(Result.PutDone.class, propose(ProposedCommand.of(PUT)).result());
     restartAfterFailure();
@@ -183,7 +187,8 @@ class FailedApplyTest {
     long last = replicator.propose(ENTRY).get(10, TimeUnit.SECONDS).position().index();
     state.awaitApplied(last).get(10, TimeUnit.SECONDS);
     long next = last + 1;
-    var blocked = // runs on the apply thread
+    // This callback runs on the thread that applies log entries, and blocks that thread.
+    var blocked =
         state
             .awaitApplied(next)
             .thenRun(

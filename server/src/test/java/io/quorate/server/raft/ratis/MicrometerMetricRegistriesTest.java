@@ -29,10 +29,12 @@ class MicrometerMetricRegistriesTest {
       registries.create(elections);
       registries.create(server).counter("numFailedClientWriteOnServer").inc();
       assertTrue(isExported(meter));
-      registries.remove(server); // as Ratis does on losing leadership
+      // Ratis removes this registry when the node loses leadership, but the meter must stay.
+      registries.remove(server);
       assertTrue(isExported(meter));
       registries.remove(elections);
-      registries.remove(server); // as Ratis does when the Raft member closes
+      // Ratis removes this registry again when the local Raft member closes.
+      registries.remove(server);
       assertFalse(isExported(meter));
     }
   }

@@ -27,7 +27,9 @@ class PeerAddressRegistryTest {
   void prefersAnAnnouncedAddressUntilTheRegistryCatchesUp() {
     registry.onAnnouncement(at("new"));
     assertAddress(at("new"));
-    registry.update(List.of(at("old"), other())); // first load, from an outdated state
+    // The first member list comes from an outdated state, so it must not override the announced
+    // address.
+    registry.update(List.of(at("old"), other()));
     assertAddress(at("new"));
     registry.update(List.of(at("new"), other()));
     assertAddress(at("new"));

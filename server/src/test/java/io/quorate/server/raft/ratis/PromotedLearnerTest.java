@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(
     value = 60,
-    threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a deadlock ignores interrupts
+    // A separate thread is needed, because a deadlock ignores interrupts.
+    threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class PromotedLearnerTest {
   private static final PeerAddress LEADER = TestRatis.peer("leader", 1);
 
@@ -80,7 +81,8 @@ class PromotedLearnerTest {
 
   @Test
   void becomesAVoterWithoutDeadlock() throws Exception {
-    leader.append(List.of()); // establish the leader
+    // Send a heartbeat, so that the learner knows the leader.
+    leader.append(List.of());
     assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     assertTrue(division().getInfo().isListener());
     Thread timer = electionTimerThread();

@@ -34,7 +34,8 @@ class RaftMemberSupervisorTest {
   private boolean hasSpace = true;
   private boolean diskAcceptsWrites = true;
   private int declaredFull;
-  private long nanos = -1_000_000_000_000L; // nanoTime may be negative
+  // The fake clock starts below zero, because System.nanoTime() may be negative.
+  private long nanos = -1_000_000_000_000L;
   private final RaftMemberSupervisor supervisor =
       new RaftMemberSupervisor(
           raft,

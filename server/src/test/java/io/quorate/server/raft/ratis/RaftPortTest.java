@@ -56,7 +56,8 @@ class RaftPortTest {
           }
         },
         new Metadata());
-    call.halfClose(); // a unary call is sent only on half-close
+    // A unary gRPC call is not sent until the client half-closes it.
+    call.halfClose();
     return closed.get(30, TimeUnit.SECONDS).getCode();
   }
 }

@@ -131,7 +131,8 @@ class RaftServerHostTest {
     }
 
     synchronized void close() {
-      groups.values().parallelStream().forEach(RatisGroup::close); // each takes up to a second
+      // Close the Raft groups in parallel, because each can take up to a second.
+      groups.values().parallelStream().forEach(RatisGroup::close);
       ticker.close();
       try {
         host.close();
@@ -180,7 +181,7 @@ class RaftServerHostTest {
           }
           TimeUnit.MILLISECONDS.sleep(1);
         } catch (ExecutionException | TimeoutException unknown) {
-          // Retry the same command; the session deduplicates it.
+          // The outcome is unknown, so retry. The client session deduplicates the command.
         } catch (InterruptedException e) {
           throw new IllegalStateException(e);
         }
@@ -216,7 +217,10 @@ class RaftServerHostTest {
     return nodes.getFirst().group(group).leadership().term();
   }
 
-  /** Waits until the node has applied the session's open command and each put exactly once. */
+  /**
+   * Waits until the node has applied the command that opened the client session, and each of the
+   * client's puts exactly once.
+   */
   private static void awaitOperations(Node node, UUID group, long puts) {
     Awaitility.await()
         .untilAsserted(

@@ -64,7 +64,8 @@ class RatisGroupTest {
 
   @AfterEach
   void stop() throws IOException {
-    openings.release(); // unblock a start left by a failed test
+    // A failed test may have left the Raft member blocked in startup, so release it.
+    openings.release();
     replicator.close();
     host.close();
     ticker.close();
@@ -74,11 +75,13 @@ class RatisGroupTest {
   void handlesAnElectionWonBeforeStartupCompletes() throws Exception {
     BlockingQueue<Role> roles = new LinkedBlockingQueue<>();
     replicator.onLeadershipChange(() -> roles.add(replicator.leadership().role()));
-    replicator.callbacks().leaderReady(); // an exception would close the Raft member
+    // This early callback must not throw, because Ratis would then close the Raft member.
+    replicator.callbacks().leaderReady();
     assertEquals(Role.NONE, roles.poll(10, TimeUnit.SECONDS));
     replicator.start();
     Role role;
-    do { // skip notifications of the new membership
+    // Skip the notifications that report only the new membership and no role yet.
+    do {
       role = roles.poll(10, TimeUnit.SECONDS);
     } while (role == Role.NONE);
     assertEquals(Role.FOLLOWER, role, "listeners are notified once the role is known");
@@ -90,7 +93,8 @@ class RatisGroupTest {
     RaftMemberLifecycle division = replicator.division();
     division.stop();
 
-    Thread.currentThread().interrupt(); // give up before the start timeout expires
+    // The interrupt makes start() give up without waiting for its timeout.
+    Thread.currentThread().interrupt();
     assertThrows(IOException.class, division::start);
     assertTrue(Thread.interrupted());
     assertTrue(division.isStopped());

@@ -31,7 +31,8 @@ class SilentFollowerTest {
       Awaitility.await()
           .until(() -> division(follower).getRaftLog().getLastEntryTermIndex() != null);
       group.stop(follower);
-      // Observe for long enough to include the first failed heartbeat.
+      // Watch the leader for three heartbeat intervals, so that the check includes the first failed
+      // heartbeat.
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
           .during(HEARTBEAT_INTERVAL.multipliedBy(3))

@@ -78,10 +78,10 @@ final class SimulatedCluster implements AutoCloseable {
   private final List<String> trace = new ArrayList<>();
   private final ModelConformanceMonitor checker;
 
-  /** The log entry of each acknowledged write, by write name. */
+  /** Maps the name of each acknowledged write to its log entry. */
   private final ConcurrentMap<String, SimulatedEntry> acknowledged = new ConcurrentHashMap<>();
 
-  /** The number of occurrences of each kind of event. */
+  /** Counts how often each kind of event has occurred in the simulation. */
   final Map<String, Integer> counts = new TreeMap<>();
 
   private int writes;
@@ -161,7 +161,7 @@ final class SimulatedCluster implements AutoCloseable {
     }
   }
 
-  /** Performs one random event. */
+  /** Performs one randomly chosen simulation event, such as a write, a crash or a promotion. */
   void step() {
     Node node = nodes.get(random.nextInt(nodes.size()));
     Node other = nodes.get(random.nextInt(nodes.size()));
@@ -439,7 +439,8 @@ final class SimulatedCluster implements AutoCloseable {
     if (coordinator != null) {
       coordinator.awaitTurn();
       if (++requests % 12 == 0) {
-        tick(); // time passes while a promotion waits
+        // Let replication advance now and then, because time passes during a promotion.
+        tick();
       }
     }
     Node to =
@@ -489,7 +490,10 @@ final class SimulatedCluster implements AutoCloseable {
     private @Nullable PromotionCoordinator promotionCoordinator;
     private boolean up;
 
-    /** The current epoch, or null if the group is not open. */
+    /**
+     * The epoch (the tenure of a primary) that this node is in, or null if its Raft group is not
+     * open.
+     */
     private @Nullable GroupSpec epoch;
 
     /** The epoch (the tenure of a primary) in which this node last wrote to its log. */
@@ -599,7 +603,8 @@ final class SimulatedCluster implements AutoCloseable {
               this::listedIn);
       up = true;
       poll();
-      if (log.isEmpty()) { // a new member starts with a full copy
+      // A new member starts by copying the entire log from the leader.
+      if (log.isEmpty()) {
         nodes.forEach(from -> send(from, this, true));
       }
     }
@@ -643,7 +648,8 @@ final class SimulatedCluster implements AutoCloseable {
       }
     }
 
-    @SuppressWarnings("NullAway") // directory is null until the next start
+    // The directory field is null only until the next start, so the suppression is safe.
+    @SuppressWarnings("NullAway")
     private void halt() {
       coordinators.stream()
           .filter(coordinator -> coordinator.node.equals(id))
@@ -834,7 +840,8 @@ final class SimulatedCluster implements AutoCloseable {
 
     @Override
     public boolean hasLeader() {
-      return true; // timeouts are simulated by the random steps
+      // Never report a lost leader, because the random events already simulate timeouts.
+      return true;
     }
 
     @Override
@@ -864,7 +871,9 @@ final class SimulatedCluster implements AutoCloseable {
             int common =
                 (int) log.stream().filter(item -> item.position.compareTo(split) <= 0).count();
             if (forced) {
-              applied.tailMap((long) common, false).clear(); // full sync from another member
+              // A real member would replace its state with a full copy from another member, so
+              // forget the applied entries that are rolled back.
+              applied.tailMap((long) common, false).clear();
             }
             truncate(common);
             checker.onTruncate(id, end());

@@ -14,7 +14,7 @@ final class SimulatedCoordinator {
   @SuppressWarnings("serial")
   private static final class Stopped extends RuntimeException {}
 
-  /** The ID of the node on which the coordinator runs. */
+  /** The ID of the simulated node that coordinates this promotion. */
   final String node;
 
   final boolean acceptsLoss;
@@ -61,7 +61,7 @@ final class SimulatedCoordinator {
     }
   }
 
-  /** Stops the coordinator before its next request. */
+  /** Aborts the promotion before its coordinator sends the next request. */
   void stop() {
     remainingRequests = 0;
     advance(1);

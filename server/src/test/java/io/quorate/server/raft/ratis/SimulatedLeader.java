@@ -55,7 +55,7 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
     stream = RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(this);
   }
 
-  /** Sets the commit index that subsequent appends carry. */
+  /** Sets the commit index that this leader sends in subsequent AppendEntries requests. */
   void commit(long index) {
     commit = index;
   }

@@ -30,7 +30,7 @@ final class TestRatis {
     return WarmupGroup.settings(directory, port, electionTimeout, heartbeatInterval);
   }
 
-  /** Starts a server and opens the given group on it. */
+  /** Starts a Ratis server that hosts the given Raft group. */
   static RaftServer start(String self, GroupSpec group, RaftServerHost.HostedGroup hosted)
       throws IOException {
     var host = host(self, hosted.settings());
@@ -46,7 +46,7 @@ final class TestRatis {
     return host.server();
   }
 
-  /** Starts a host that listens on its port and has no groups. */
+  /** Starts a Ratis server that listens on its port but hosts no Raft groups yet. */
   static RaftServerHost host(String self, RaftSettings settings) throws IOException {
     var host = new RaftServerHost(self, settings);
     host.start();

@@ -31,7 +31,9 @@ class UnwrittenVoteTest {
   @Test
   void startsAnotherElectionOnceTheVoteCanBePersisted(@TempDir Path directory) throws IOException {
     var self = TestRatis.peer("a", TestRatis.freePort());
-    var temporaryFile = // a directory here blocks the temporary file
+    // Ratis writes the term and vote to this temporary file, so a directory at the same path makes
+    // the write fail.
+    var temporaryFile =
         directory
             .resolve("raft")
             .resolve(GROUP.toString())

@@ -37,8 +37,9 @@ class ConsistencyCheckerTest {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   @TempDir private Path directory;
+  // The fake clock starts just below Long.MAX_VALUE, so that the tests cover overflow.
   private final AtomicLong nanos =
-      new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
+      new AtomicLong(Long.MAX_VALUE - 1_000);
   private final List<Member> members = new ArrayList<>();
   private long index;
 
@@ -47,7 +48,8 @@ class ConsistencyCheckerTest {
     final LocalState state = new LocalState(Runnable::run);
     Engine engine;
     final ConsistencyChecker checker;
-    boolean hasSuccessor = true; // whether leadership transfer succeeds
+    // Tests clear this flag to simulate that no other member can take over leadership.
+    boolean hasSuccessor = true;
 
     Member(String name, String... all) {
       replicator = new FakeReplicator(name).voters(all);
@@ -109,7 +111,10 @@ class ConsistencyCheckerTest {
     members.forEach(member -> member.apply(put("key", value)));
   }
 
-  /** Applies a put on all members, with a different value on the given member. */
+  /**
+   * Applies a put on all members, but stores a different value on the member {@code wrong} so that
+   * its data diverges.
+   */
   private void putDivergentValue(Member wrong) {
     index++;
     members.forEach(member -> member.apply(put("key", member == wrong ? "wrong" : "right")));

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests scrubs of members that apply the same entries unless a test injects a difference. */
+/**
+ * Tests scrubs, which compare the members' on-disk data. All members apply the same log entries
+ * unless a test injects a difference.
+ */
 class StateComparisonTest {
   /** The number of keys to write, chosen so that listing them takes more than one response. */
   private static final int KEYS = 3000;
@@ -82,7 +85,8 @@ class StateComparisonTest {
     }
     IntStream.range(0, KEYS)
         .mapToObj(key -> put("key-%05d".formatted(key), "x".repeat(200)))
-        .gather(Gatherers.windowFixed(500)) // a log entry may do only limited work
+        // Split the puts into batches, because the work per log entry is limited.
+        .gather(Gatherers.windowFixed(500))
         .forEach(puts -> applyToAll(puts.toArray(Command[]::new)));
   }
 

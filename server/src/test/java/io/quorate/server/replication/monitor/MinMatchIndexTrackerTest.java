@@ -10,8 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class MinMatchIndexTrackerTest {
+  // The fake clock starts just below Long.MAX_VALUE, so that the tests cover overflow.
   private final AtomicLong nanos =
-      new AtomicLong(Long.MAX_VALUE - 1_000); // start near overflow to test wraparound
+      new AtomicLong(Long.MAX_VALUE - 1_000);
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(3);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final MinMatchIndexTracker minMatchIndex =

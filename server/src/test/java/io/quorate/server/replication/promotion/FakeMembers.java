@@ -95,7 +95,7 @@ final class FakeMembers implements AutoCloseable {
     all.forEach(member -> member.directory.close());
   }
 
-  @SuppressWarnings("NullAway.Init") // initialized once all members exist
+  @SuppressWarnings("NullAway.Init") // The fields cannot be initialized until all members exist.
   final class Member implements PromotionParticipant {
     final PeerAddress address;
     final DataDirectory directory;
@@ -142,7 +142,7 @@ final class FakeMembers implements AutoCloseable {
       return false;
     }
 
-    /** Sets the membership that this member's log records. */
+    /** Sets the cluster membership and replication mode that this member's fake log contains. */
     void setMembers(String groupId, String mode, List<Member> members) {
       Member first = members.getFirst();
       group =

@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Tests a group that consists of the witness a and the data-bearing nodes b and c. */
+/**
+ * Tests what a promotion concludes from the states that the members report. The cluster consists of
+ * the witness a and the data-bearing nodes b and c.
+ */
 class MemberStatesTest {
   private static final ReplicaSet ALL = electing("a", "b", "c");
 
@@ -87,7 +90,8 @@ class MemberStatesTest {
 
     assertFalse(states(damaged, reply("c", 7, ALL)).loss().isNone());
     assertTrue(states(damaged, reply("c", 9, ALL)).loss().isNone());
-    // No majority had entries 8 and 9, so they were never acknowledged.
+    // Entries 8 and 9 never reached a majority, so they were not acknowledged and do not count as
+    // lost.
     assertTrue(states(reply("a", 7, ALL), damaged, reply("c", 7, ALL)).loss().isNone());
   }
 

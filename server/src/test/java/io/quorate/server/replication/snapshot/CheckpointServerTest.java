@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which checkpoints the sender retains on disk, and for how long. */
+/**
+ * Tests which snapshots (checkpoints) a node keeps on disk for others to download, and for how
+ * long.
+ */
 class CheckpointServerTest {
   private static final String GROUP = "group-1";
 
@@ -119,7 +122,8 @@ class CheckpointServerTest {
     assertEquals(
         ErrorCode.OVERLOADED,
         code(assertThrows(RequestException.class, () -> server.open(GROUP, next))));
-    now.addAndGet(Duration.ofSeconds(30).toNanos()); // the first backup is abandoned
+    // After 30 idle seconds, the first backup counts as abandoned, so the next may start.
+    now.addAndGet(Duration.ofSeconds(30).toNanos());
     assertNotEquals(backup.id(), server.open(GROUP, next).id());
     assertEquals(3, directories());
   }

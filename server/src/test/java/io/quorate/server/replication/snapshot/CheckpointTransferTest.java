@@ -158,7 +158,10 @@ class CheckpointTransferTest {
         2, state.created.get(), "one checkpoint for the transfer and one for the comparison");
   }
 
-  /** Blocks until the fetch thread is interrupted, and then throws. */
+  /**
+   * Simulates a stalled download by blocking until the downloading thread is interrupted, and then
+   * throws.
+   */
   private static Chunk hang(CountDownLatch reached) throws IOException {
     reached.countDown();
     try {
@@ -245,7 +248,8 @@ class CheckpointTransferTest {
     byte[] content = Files.readAllBytes(part);
     content[10] ^= 1;
     Files.write(part, content);
-    // The sender has deleted that checkpoint, but its next one has the same files.
+    // The sender has deleted the partially downloaded snapshot, but its next snapshot has the same
+    // files.
     assertComplete(fetched(fetcher()));
   }
 

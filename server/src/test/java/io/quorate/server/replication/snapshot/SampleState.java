@@ -30,7 +30,10 @@ final class SampleState implements CheckpointFactory {
    */
   volatile int timesDamaged = Integer.MAX_VALUE;
 
-  /** The size of the only search index file; 0 means no index. */
+  /**
+   * The size of the single search index file in each snapshot, or 0 if snapshots contain no search
+   * index.
+   */
   volatile int indexBytes;
 
   final AtomicInteger created = new AtomicInteger();

@@ -92,7 +92,10 @@ final class SendingNode implements AutoCloseable {
     server = listen();
   }
 
-  /** Simulates a process restart, which discards all retained checkpoints. */
+  /**
+   * Simulates a process restart, which discards all snapshots that the node was keeping for
+   * downloads.
+   */
   void restart() throws IOException {
     server.shutdownNow();
     await();

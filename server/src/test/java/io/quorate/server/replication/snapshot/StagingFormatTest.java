@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pins the field names in the {@code manifest.json} of a partially downloaded checkpoint. */
+/**
+ * Guards against changes to the field names in the {@code manifest.json} of a partially downloaded
+ * snapshot, which are part of the disk format.
+ */
 class StagingFormatTest {
   @Test
   void roundTripsEveryField(@TempDir Path root) throws IOException {
@@ -27,7 +30,8 @@ class StagingFormatTest {
     Files.createDirectory(root.resolve("files"));
     StagingDirectory staging = StagingDirectory.find(root).orElseThrow();
     Files.delete(file);
-    var _ = staging.without(_ -> false); // writes the file again
+    // Removing no files has the side effect of writing manifest.json again.
+    var _ = staging.without(_ -> false);
     var json = new ObjectMapper();
     assertEquals(json.readTree(stored), json.readTree(file.toFile()));
   }

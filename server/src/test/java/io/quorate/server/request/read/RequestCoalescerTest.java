@@ -83,7 +83,7 @@ class RequestCoalescerTest {
                     ? slow
                     : CompletableFuture.completedFuture(remaining.decrementAndGet()));
     CompletableFuture<Integer> last = new CompletableFuture<>();
-    // Whenever a round completes, its callback immediately requests another round.
+    // Whenever a coalesced request completes, its callback immediately makes another request.
     var _ = rounds.join().thenAccept(new Rejoiner(rounds, last)::accept);
     slow.complete(1);
     assertEquals(0, last.getNow(-1));

@@ -141,7 +141,8 @@ class ScanTest {
     var scan = range("", "").setLimit(3);
     byte[] old = read(scan).join().getScan().getNextPage().toByteArray();
     old[0] = 1;
-    old[20] ^= 1; // old tokens hashed the key range differently
+    // Change the hash of the key range, which older Quorate releases computed differently.
+    old[20] ^= 1;
     var error = Failures.of(read(scan.setPage(ByteString.copyFrom(old))));
     assertEquals(ErrorCode.PAGE_EXPIRED, error.getCode(), error::getMessage);
   }

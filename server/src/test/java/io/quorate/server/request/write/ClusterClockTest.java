@@ -48,7 +48,8 @@ class ClusterClockTest {
       ClusterClock leader = nodes.getFirst();
       leader.startFrom(START_MS);
       long logged = START_MS;
-      List<long[]> entries = new ArrayList<>(); // pairs of (real time, cluster time)
+      // Each element holds the real time and the cluster time of one log entry.
+      List<long[]> entries = new ArrayList<>();
       for (int step = 0; step < 100; step++) {
         nowMs += random.nextBoolean() ? random.nextLong(100) : random.nextLong(120_000);
         if (random.nextInt(4) == 0) {
@@ -59,7 +60,7 @@ class ClusterClockTest {
         assertTrue(time >= logged, () -> "the clock went backward, seed " + seed);
         logged = time;
         for (long[] earlier : entries) {
-          // Allow 1 ms, because both times are rounded down.
+          // Allow a difference of 1 ms, because both clocks are rounded down to milliseconds.
           assertTrue(
               time - earlier[1] <= nowMs - earlier[0] + 1,
               () -> "the clock ran too fast, seed " + seed);

@@ -110,7 +110,9 @@ class EarlyAckPolicyTest {
 
   private int apply(Engine engine, Logged logged) {
     List<AppliedCommand> results = engine.apply(1, ++index, logged.entry());
-    logged.applied().set(random.nextInt(10) > 0); // sometimes never reported as applied
+    // The policy must stay correct even if it never learns that an entry was applied, so withhold
+    // that signal for one entry in ten.
+    logged.applied().set(random.nextInt(10) > 0);
     for (int offset = 0; offset < results.size(); offset++) {
       AppliedCommand result = results.get(offset);
       if (logged.eligible().get(offset)) {

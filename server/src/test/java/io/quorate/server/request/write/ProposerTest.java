@@ -276,7 +276,8 @@ class ProposerTest {
   void rejectsAllWritesIfTheLeaderIsNotReadyInTime() {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
     List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
-    for (int number = 0; number < 25; number++) { // fills three log entries
+    // Propose enough writes to fill three log entries, so that some stay in the queue.
+    for (int number = 0; number < 25; number++) {
       writes.add(proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))));
     }
     Awaitility.await().until(() -> proposer.queued() < 25);

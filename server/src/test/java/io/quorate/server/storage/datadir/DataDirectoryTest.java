@@ -338,7 +338,8 @@ class DataDirectoryTest {
     assertTrue(cluster.contains("\"c\"") && cluster.contains("\"other\""), cluster);
     String node = startupError(() -> DataDirectory.open(temp.resolve("data"), "c", "n2"));
     assertTrue(node.contains("\"n1\"") && node.contains("\"n2\""), node);
-    open().close(); // a failed open must release the lock
+    // This succeeds only if the failed attempts above released the directory lock.
+    open().close();
   }
 
   @Test

@@ -7,7 +7,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Pins the field names in {@code node.json}, which are derived from record components. */
+/**
+ * Guards the field names in {@code node.json}. They are derived from record components, so renaming
+ * a component would change the disk format.
+ */
 class NodeRecordFormatTest {
   @Test
   void roundTripsEveryField() throws IOException {

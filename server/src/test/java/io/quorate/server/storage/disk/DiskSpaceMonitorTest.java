@@ -76,7 +76,8 @@ class DiskSpaceMonitorTest {
     try (DiskSpaceMonitor reserved = new DiskSpaceMonitor(other, big, space, (_, _) -> {})) {
       reserved.enableBallast();
       assertTrue(reserved.hasReserve());
-      free[0] = ballast; // a write failed with "no space left"
+      // Simulate a full disk, on which the ballast (reserved space) file takes up all that is left.
+      free[0] = ballast;
       reserved.release();
       assertEquals(DiskSpace.FULL, reserved.space());
       assertTrue(reserved.hasReserve());

@@ -110,7 +110,10 @@ class IndexedVectorsTest {
     return vector;
   }
 
-  /** Lucene's default vector format allows only 1,024 dimensions. */
+  /**
+   * Checks that the largest supported vectors can be indexed, although Lucene's default vector
+   * format allows only 1,024 dimensions.
+   */
   @Test
   void indexesVectorsOfTheMaximumDimension() throws IOException {
     var vector = new float[Limits.DIMENSION];

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests when indexes are built, and at which CPU priority. */
+/** Tests when search indexes are built, and at which CPU priority. */
 class SearchIndexesTest {
   private static final String NAME = "documents";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -153,7 +153,7 @@ class SearchIndexesTest {
    * fall back to brute force, because those searches would otherwise starve it of CPU.
    */
   @Test
-  @Tag("integration") // needs Linux
+  @Tag("integration") // This is tagged as an integration test because it requires Linux.
   void buildsAtNormalPriorityWhenSearchesMissTheIndex() {
     var normalNiceness = niceness;
     assertTrue(normalNiceness < 10, "run this test at normal process priority");
@@ -192,7 +192,8 @@ class SearchIndexesTest {
 
   /** Repeats a search until it is served from the index, and asserts that no result is stale. */
   private void assertResultsAreCurrent(String deleted) {
-    isFull = true; // a full disk prevents an index rebuild
+    // Simulate a full disk, so that the stale index cannot be rebuilt.
+    isFull = true;
     try (var indexes = open()) {
       await()
           .atMost(TIMEOUT)

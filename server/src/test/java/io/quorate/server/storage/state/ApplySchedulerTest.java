@@ -46,7 +46,7 @@ class ApplySchedulerTest {
     assertEquals(List.of(INTERVAL - MS), pauses);
   }
 
-  /** A follower with a large backlog must not pause between batches. */
+  /** A follower with many log entries left to apply must not pause between batches. */
   @Test
   void startsTheNextBatchImmediatelyAfterALongOne() {
     committed = 1000;

@@ -71,7 +71,8 @@ class LocalStateTest {
   @Test
   @Timeout(30)
   void pausesUntilACallerWaitsForAnEntry() {
-    state.pauseApply(1); // no waiters: returns after the timeout
+    // No caller is waiting for an entry, so this pause ends when its timeout expires.
+    state.pauseApply(1);
     Thread pausedThread =
         Thread.ofPlatform().start(() -> state.pauseApply(Duration.ofHours(1).toNanos()));
     Awaitility.await().until(() -> pausedThread.getState() == Thread.State.TIMED_WAITING);

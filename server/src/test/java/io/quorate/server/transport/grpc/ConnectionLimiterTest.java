@@ -91,7 +91,7 @@ class ConnectionLimiterTest {
 
   private static void awaitClose(Socket socket) throws IOException {
     while (socket.getInputStream().read() >= 0) {
-      // Discard any data sent before the close.
+      // Discard whatever the server sends, because only the end of the stream matters.
     }
   }
 }

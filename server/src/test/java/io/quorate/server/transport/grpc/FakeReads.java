@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class FakeReads implements ReadApi {
   final AtomicInteger served = new AtomicInteger();
 
-  /** The size of each batch of gets, in order of arrival. */
+  /** The number of get requests in each batch that this fake has received, in order of arrival. */
   final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
   final AtomicInteger pagesRead = new AtomicInteger();

@@ -88,7 +88,8 @@ class GroupHeaderTest {
     server.writes.paused = false;
     KvGrpc.newBlockingStub(GroupIdentityInterceptor.attach(server.channel, OWN_GROUP))
         .write(TestGrpcServer.put(1, 1));
-    server.blocking().write(TestGrpcServer.put(2, 1)); // no header, like older clients
+    // Older clients send no group ID header, so a request without one must succeed too.
+    server.blocking().write(TestGrpcServer.put(2, 1));
   }
 
   @Test

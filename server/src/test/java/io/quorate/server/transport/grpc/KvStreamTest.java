@@ -45,7 +45,8 @@ class KvStreamTest {
     await().until(() -> client.topologies().size() == 2);
     assertEquals("n2:7400", client.topologies().getLast().getLeader());
 
-    server.topology.change(server.topology.current()); // unchanged, so nothing is sent
+    // The topology has not changed, so the server must not send it to the client again.
+    server.topology.change(server.topology.current());
     client.send(TestGrpcServer.write(1));
     client.awaitReplies(1);
     assertEquals(2, client.topologies().size());
@@ -215,12 +216,14 @@ class KvStreamTest {
     server.reads.valueBytes = 100_000;
     TestGrpcServer.Client client = server.stream();
     int below = (int) (KvStream.SLOW_READER_BYTES / 100_000) / 2;
-    for (int id = 0; id < below; id++) { // lets the server learn the reply size
+    // Send the first reads one at a time, so that the server learns how large replies are.
+    for (int id = 0; id < below; id++) {
       int sent = id + 1;
       client.send(TestGrpcServer.read(id));
       await().until(() -> server.reads.served.get() == sent);
     }
-    int total = 1_000; // 100 MB of replies
+    // This many reads produce 100 MB of replies, far above the backpressure threshold.
+    int total = 1_000;
     for (int id = below; id < total; id++) {
       client.send(TestGrpcServer.read(id));
     }
@@ -310,7 +313,8 @@ class KvStreamTest {
     await().until(() -> server.writes.pending.size() == 1);
     client.out().cancel("gone", null);
     await().until(() -> server.topology.listeners.isEmpty());
-    completeWrite(0); // the client is gone; this must not throw
+    // Completing a write must not throw after the client has disconnected.
+    completeWrite(0);
     assertNotNull(client.failure);
   }
 
@@ -321,7 +325,8 @@ class KvStreamTest {
     for (int id = 0; id < 5_000; id++) {
       requests.add(request(id, TestGrpcServer.put(id + 1, TestGrpcServer.VALUE_BYTES)));
     }
-    client.send(requests); // 5 MB
+    // The requests form a single frame of 5 MB, which exceeds the size limit.
+    client.send(requests);
     await().until(() -> client.failure != null);
     assertEquals(0, server.writes.pending.size());
   }

@@ -71,7 +71,8 @@ final class FakeKeys implements WriteApi, ReadApi {
               DeleteResult.newBuilder()
                   .setDeleted(values.remove(operation.getDelete().getKey()) != null));
       case LEASE_GRANT -> result.setLease(LeaseResult.newBuilder().setLeaseId(LEASE));
-      default -> {} // document operations are ignored
+      // This fake stores only keys, so it ignores document operations.
+      default -> {}
     }
     return WriteReply.newBuilder()
         .setResult(result)

@@ -163,7 +163,7 @@ class KeyRoutesTest {
     assertTrue(error.contains("application/json"), error);
     String large = "{\"key\":\"k\",\"value\":\"" + "v".repeat(10 << 20) + "\"}";
     assertEquals("TOO_LARGE", post(large, 413).get("code").asText());
-    // A chunked body, without Content-Length.
+    // The size limit must also apply to a chunked body, which has no Content-Length header.
     HttpRequest.Builder chunked =
         request("/kv/set")
             .header("Content-Type", "application/json")

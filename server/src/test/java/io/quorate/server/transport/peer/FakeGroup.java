@@ -42,7 +42,10 @@ public final class FakeGroup implements Consensus {
     this.membership = voters(Set.of(voters), Set.of());
   }
 
-  /** Builds a membership in which every peer has an unreachable address. */
+  /**
+   * Builds a Raft membership with the given current and previous voters. Every peer gets an
+   * unreachable address.
+   */
   public static Membership voters(Set<String> voters, Set<String> previous) {
     Membership named = new Membership(voters, previous, Set.of(), List.of());
     return new Membership(

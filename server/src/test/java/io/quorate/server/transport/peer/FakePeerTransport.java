@@ -36,7 +36,7 @@ public final class FakePeerTransport implements PeerTransport {
     }
   }
 
-  /** A recorded one-way notification. */
+  /** A one-way message that the code under test has sent to a peer. */
   public record SentNotification(String peer, PeerFrame notification) {}
 
   public final List<SentNotification> notifications = new CopyOnWriteArrayList<>();

@@ -75,7 +75,10 @@ public final class LogRecovery {
     }
   }
 
-  /** Records that the entire log is missing, so that its last index is unknown. */
+  /**
+   * Records that the entire Raft log is missing. This restricts the node's voting, because it may
+   * have lost an unknown number of entries that it had acknowledged.
+   */
   public void markLost(String cause) throws IOException {
     var position = new TermIndex(RaftMeta.read(current).term(), VoteRestriction.UNKNOWN_INDEX);
     raiseFloor(position, cause);
@@ -136,7 +139,7 @@ public final class LogRecovery {
       return;
     }
     if (found.last().index() < segment.start() && expectedEnd < segment.start()) {
-      DurableFiles.delete(segment.file()); // The segment is empty.
+      DurableFiles.delete(segment.file());
     } else if (found.last().index() == expectedEnd) {
       LOG.info("closing log segment {}, whose rename was lost in a power failure", segment.file());
       DurableFiles.truncate(segment.file(), found.tornAt().orElse(segment.sizeBytes()));

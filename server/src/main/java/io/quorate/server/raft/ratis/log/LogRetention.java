@@ -14,7 +14,7 @@ import java.util.List;
  * @param keepTime the age after which a segment is purged regardless of the log's size
  */
 public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime) {
-  /** The purge index that means that nothing may be purged. */
+  /** The value that {@link #purgeUpTo} returns when no part of the Raft log may be purged. */
   static final long NOTHING = -1;
 
   private static final long MIN_KEEP_BYTES = 32L << 20;
@@ -30,9 +30,10 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
   }
 
   /**
-   * Creates a policy from the configured limits. The configured limits apply to entries that a
-   * lagging member still needs. Entries that no member needs are limited to 32 MiB or two segments,
-   * whichever is larger, because a node reads its entire log at startup.
+   * Creates the Raft log retention policy from the configured size and age limits. Those limits
+   * apply to log entries that a lagging member still needs. Entries that every member has stored
+   * are limited to 32 MiB or two segments, whichever is larger, because a longer log would slow
+   * down startup, when a node reads its entire log.
    */
   public static LogRetention of(long keepBytes, Duration keepTime, long segmentBytes) {
     return new LogRetention(

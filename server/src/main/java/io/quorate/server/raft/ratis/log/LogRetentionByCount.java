@@ -38,7 +38,9 @@ public final class LogRetentionByCount {
    * retain, or -1 if none is known.
    */
   public long purgeableUpTo() {
-    long last = index.getAsLong(); // read first, so that a race retains more, not less
+    // Read the index before the operation count, so that a concurrent write can only cause more of
+    // the log to be retained, not less.
+    long last = index.getAsLong();
     long count = operations.getAsLong();
     while (!samples.isEmpty() && count - samples.getFirst().operations >= retainedOperations) {
       purgeableIndex = samples.removeFirst().index;

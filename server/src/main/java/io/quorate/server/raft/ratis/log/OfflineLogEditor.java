@@ -115,7 +115,10 @@ public final class OfflineLogEditor {
         consumer);
   }
 
-  /** Finishes an interrupted truncation and removes a torn final record. */
+  /**
+   * Repairs the end of the Raft log after a crash, by finishing any interrupted truncation and
+   * removing a partially written final record.
+   */
   public static void repairTail(Path current) throws IOException {
     TruncationMarker.finish(current);
     for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
@@ -138,7 +141,8 @@ public final class OfflineLogEditor {
       }
       OptionalLong start = LogSegmentScan.offsetOfFirstEntryAbove(segment, end);
       if (start.isEmpty() && segment.end().orElse(-1) <= end.index()) {
-        break; // Earlier segments have nothing above the position either.
+        // Stop here, because the earlier segments cannot contain entries to remove either.
+        break;
       }
       // Truncating a closed segment takes two steps: rename it to an open segment, then shorten
       // it. A crash in between is harmless, because an open segment's name does not include an end

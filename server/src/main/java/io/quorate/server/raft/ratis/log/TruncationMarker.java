@@ -25,7 +25,10 @@ public final class TruncationMarker {
     DurableFiles.sync(current);
   }
 
-  /** Makes the truncation durable and then removes the marker. Must precede the next append. */
+  /**
+   * Makes a Raft log truncation durable, and then deletes the marker file that shows it to be in
+   * progress. Must be called before the next entry is appended.
+   */
   public static void end(Path current) throws IOException {
     DurableFiles.sync(current);
     for (Path marker : markers(current)) {
@@ -33,7 +36,10 @@ public final class TruncationMarker {
     }
   }
 
-  /** Completes an interrupted truncation, if there is one. The log must not be open. */
+  /**
+   * Completes a Raft log truncation that a crash interrupted, if there is one. The log must not be
+   * open.
+   */
   public static void finish(Path current) throws IOException {
     List<Path> markers = markers(current);
     for (Path marker : markers) {

@@ -128,7 +128,8 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
         }
       }
 
-      // gRPC invokes the handler of a unary call from this callback.
+      // Block appends while a request to start an election is handled. That request is a unary
+      // call, whose handler gRPC invokes from this callback.
       @Override
       public void onHalfClose() {
         if (startsElection) {
@@ -227,7 +228,8 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
               : message);
     }
 
-    @SuppressWarnings("unchecked") // The reply keeps its type.
+    // The cast is safe, because the modified reply has the same type as the original.
+    @SuppressWarnings("unchecked")
     private R verified(AppendEntriesReplyProto reply) {
       AdmittedAppend append = admitted.remove(reply.getServerReply().getCallId());
       if (reply.getResult() != AppendResult.SUCCESS || (append != null && isDurable(append))) {

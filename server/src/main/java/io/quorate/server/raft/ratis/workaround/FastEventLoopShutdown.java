@@ -14,14 +14,20 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
  * uses a shorter quiet period.
  */
 public final class FastEventLoopShutdown {
-  /** The quiet period that allows the last responses to be sent before the event loops stop. */
+  /**
+   * How long Netty's event loops must be idle before they shut down, which leaves time to send the
+   * last responses.
+   */
   private static final long QUIET_PERIOD_MS = 100;
 
   private static final long SHUTDOWN_TIMEOUT_MS = 5000;
 
   private FastEventLoopShutdown() {}
 
-  /** Shortens the quiet period of the server's event loops. Call before the server is closed. */
+  /**
+   * Shortens the idle period that the server's Netty event loops wait for at shutdown. Call before
+   * the server is closed.
+   */
   public static void install(RaftServer server) {
     RaftServerRpc rpc = server.getServerRpc();
     for (String fieldName : List.of("serverWorkers", "serverBosses")) {

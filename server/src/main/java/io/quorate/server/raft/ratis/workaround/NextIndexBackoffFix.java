@@ -30,8 +30,9 @@ public final class NextIndexBackoffFix implements ServerInterceptor {
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
+          // The cast is safe, because the modified reply has the same type as the original.
           @Override
-          @SuppressWarnings("unchecked") // The reply keeps its type.
+          @SuppressWarnings("unchecked")
           public void sendMessage(R message) {
             super.sendMessage(
                 message instanceof AppendEntriesReplyProto reply

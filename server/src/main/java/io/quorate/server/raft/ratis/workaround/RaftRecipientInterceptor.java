@@ -63,7 +63,9 @@ public final class RaftRecipientInterceptor implements ServerInterceptor {
           new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    call.request(1); // the group ID is in the first message
+    // Request the first message now, because it contains the ID of the Raft group that must handle
+    // the call.
+    call.request(1);
     return new CheckingListener<>(call, headers, next);
   }
 
@@ -133,7 +135,8 @@ public final class RaftRecipientInterceptor implements ServerInterceptor {
       if (rejected) {
         return;
       }
-      if (delegate == null) { // the call had no messages
+      // A call without messages names no Raft group, so start it without any group's interceptors.
+      if (delegate == null) {
         delegate = startCall(List.of());
       }
       delegate.onHalfClose();

@@ -70,7 +70,8 @@ public final class StalledSnapshotInstallFix implements ServerInterceptor {
    */
   private record Installation(
       RaftServer.Division division, AtomicLong first, AtomicReference<TermIndex> fetched) {
-    @SuppressWarnings("unchecked") // matches the field's type in Ratis
+    // The casts are safe, because they match the declared types of Ratis' private fields.
+    @SuppressWarnings("unchecked")
     static Installation of(RaftServer.Division division) {
       Object handler = PrivateFieldAccessor.of(division, "snapshotInstallationHandler");
       return new Installation(
@@ -99,8 +100,9 @@ public final class StalledSnapshotInstallFix implements ServerInterceptor {
     return installation.first().get() == NONE ? null : installation;
   }
 
+  // The cast is safe, because a rewritten message has the same type as the original.
   @Override
-  @SuppressWarnings("unchecked") // each message keeps its type
+  @SuppressWarnings("unchecked")
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     ServerCall<Q, R> correctingCall =

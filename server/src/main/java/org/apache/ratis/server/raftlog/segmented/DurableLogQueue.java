@@ -130,7 +130,9 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
       task.execute();
       long start = (Long) PrivateFieldAccessor.of(task, "startIndex");
       Path closed = LogSegmentFile.closedPath(directory, start, task.getEndIndex());
-      if (Files.exists(closed)) { // An empty segment is deleted instead.
+      // The closed segment may not exist, because Ratis deletes an empty segment instead of closing
+      // it.
+      if (Files.exists(closed)) {
         DurableFiles.sync(closed);
       }
       DurableFiles.sync(directory);

@@ -20,7 +20,7 @@ public final class LogBarrier extends SegmentedRaftLog.Task {
    * @param onReached the callback to run on the writer thread; it is skipped if the log has already
    *     failed
    */
-  @SuppressWarnings("unchecked") // matches the queue's type in Ratis
+  @SuppressWarnings("unchecked")
   public static void offer(DataQueue<?> queue, Runnable onReached) {
     ((DataQueue<SegmentedRaftLog.Task>) queue).offer(new LogBarrier(onReached));
   }

@@ -46,7 +46,8 @@ class DurableAppendInterceptorTest {
   void rejectsEntriesThatWereNeverAppended() {
     log.add(TERM, 0, 4);
     connection.sendAppend(1, TERM, 5, 9);
-    log.add(TERM, 5, 7); // from another append with the same start index
+    // A different append with the same start index adds only entries 5 to 7.
+    log.add(TERM, 5, 7);
     log.flushed = 7;
 
     connection.success(1, 9);
@@ -186,7 +187,10 @@ class DurableAppendInterceptorTest {
               .build());
     }
 
-    /** Sends a successful reply as Ratis would. */
+    /**
+     * Sends the successful AppendEntries reply that Ratis would produce for the given call and
+     * match index.
+     */
     AppendEntriesReplyProto success(long call, long match) {
       AppendEntriesReplyProto reply = reply(call, AppendResult.SUCCESS, match).build();
       responses.sendMessage(reply);

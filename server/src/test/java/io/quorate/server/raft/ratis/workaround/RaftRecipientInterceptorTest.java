@@ -46,7 +46,10 @@ class RaftRecipientInterceptorTest {
   private final ServerCall.Listener<Object> stream =
       filter.interceptCall(call, new Metadata(), (_, _) -> new Service());
 
-  /** Records the callbacks that would reach Ratis. */
+  /**
+   * Stands in for the Ratis gRPC service, and records the callbacks that the interceptor lets
+   * through.
+   */
   private final class Service extends ServerCall.Listener<Object> {
     @Override
     public void onMessage(Object message) {
