@@ -1,6 +1,6 @@
 package io.quorate.cli;
 
-import io.quorate.server.config.ConfigExplain;
+import io.quorate.server.config.ConfigExplainer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,9 +36,9 @@ final class ConfigCommand extends CommandGroup {
     @Override
     public Integer call() {
       if (output().json()) {
-        output().line(ConfigExplain.explainJson(config, settings).strip());
+        output().line(ConfigExplainer.explainJson(config, settings).strip());
       } else {
-        output().text(ConfigExplain.explain(config, settings).stripTrailing() + "\n");
+        output().text(ConfigExplainer.explain(config, settings).stripTrailing() + "\n");
       }
       return ExitCode.OK;
     }

@@ -231,7 +231,7 @@ public final class EmbeddedNodeBuilder {
     effective.put("node.data_dir", directory.toString());
     effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
     if (!effective.containsKey("listen.base_port")) {
-      effective.putAll(FreePorts.of(effective.getOrDefault(HOST, "127.0.0.1")));
+      effective.putAll(FreePortFinder.of(effective.getOrDefault(HOST, "127.0.0.1")));
       // A new node normally delays bootstrapping, in case an existing cluster contacts it. No
       // cluster can know these newly chosen ports, so skip the delay.
       putDefault(effective, "membership.bootstrap_delay", "0s");

@@ -69,7 +69,7 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
         // The index is unusable, because the change log no longer has the updates that it lacks.
         return null;
       }
-      updates.addAll(DocumentChanges.of(collection, changes));
+      updates.addAll(DocumentUpdateExtractor.of(collection, changes));
       read = changes.getLast().counter();
       if (updates.size() > MAX_PENDING_UPDATES) {
         return null;

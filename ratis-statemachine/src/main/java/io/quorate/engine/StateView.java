@@ -1,7 +1,7 @@
 package io.quorate.engine;
 
 import io.quorate.change.ChangeHeaders;
-import io.quorate.change.ChangeQuery;
+import io.quorate.change.ChangeLogReader;
 import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.ReplicatedSettings;
@@ -209,7 +209,7 @@ public final class StateView implements AutoCloseable {
    * possibly after this view was opened.
    */
   public List<ChangeRecord> changes(long from, int limit) {
-    return ChangeQuery.from(reader, from, limit, MAX_CHANGE_BYTES);
+    return ChangeLogReader.from(reader, from, limit, MAX_CHANGE_BYTES);
   }
 
   /**
@@ -218,7 +218,7 @@ public final class StateView implements AutoCloseable {
    * returned as empty records.
    */
   public List<ChangeRecord> changeSummaries(long from, int limit) {
-    return ChangeQuery.summaries(reader, from, limit);
+    return ChangeLogReader.summaries(reader, from, limit);
   }
 
   /**

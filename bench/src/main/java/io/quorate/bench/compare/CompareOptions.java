@@ -1,6 +1,6 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 record CompareOptions(
     String commit,
     List<BenchmarkCase> rows,
-    AlternatingBenchmarkRunner.Durations durations,
+    PairedBenchmark.Durations durations,
     double threshold,
     @Nullable Path json) {
   private static final List<BenchmarkCase> ROWS =
@@ -60,7 +60,7 @@ record CompareOptions(
     return new CompareOptions(
         commit,
         rows,
-        new AlternatingBenchmarkRunner.Durations(rounds, seconds, warmUp),
+        new PairedBenchmark.Durations(rounds, seconds, warmUp),
         threshold,
         json);
   }

@@ -1,6 +1,6 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.CaseMeasurement;
 import io.quorate.bench.measurement.MachineInfo;
 import io.quorate.bench.measurement.ProgressLog;
@@ -79,7 +79,7 @@ public final class Main {
     output.printf(
         "%s%n%s, %s%nHEAD is %s, compared with %s; %s%n%s%n",
         command, machine, began, property("head"), commit.name(), versions, warnings(machine));
-    output.print(CommitComparisonTextFormatter.of(comparison));
+    output.print(RegressionTextReport.of(comparison));
     write(machine, began, comparison);
     if (comparison.isPartial()) {
       ProgressLog.line("the logs are kept in %s", directory);
@@ -104,14 +104,14 @@ public final class Main {
             .toList();
       }
       var rows = new ArrayList<CaseMeasurement>();
-      var runner = new AlternatingBenchmarkRunner(head, commit, options.durations());
+      var runner = new PairedBenchmark(head, commit, options.durations());
       for (var row : options.rows()) rows.add(runner.measure(row));
       return rows;
     }
   }
 
   private void start(QuorateBuild side, Path directory) throws IOException, InterruptedException {
-    AlternatingBenchmarkRunner.start(side, directory);
+    PairedBenchmark.start(side, directory);
     versions.put(side.name(), side.version());
   }
 
@@ -144,7 +144,7 @@ public final class Main {
             .add("rounds", durations.rounds())
             .add("seconds", durations.seconds())
             .add("warm_up", durations.warmUp())
-            .addAll(CommitComparisonJsonFormatter.of(comparison));
+            .addAll(RegressionJsonReport.of(comparison));
     Files.writeString(file, Json.text(document) + "\n");
   }
 }

@@ -66,7 +66,7 @@ public class ApplyBench {
   /** The benchmark's input: encoded Raft log entries, as a follower reads them from its log. */
   @State(Scope.Benchmark)
   public static class Log {
-    private final EncodedLogEntrySupplier entries = new EncodedLogEntrySupplier();
+    private final PreEncodedEntries entries = new PreEncodedEntries();
 
     @Setup
     public void fill(ApplyBench bench, BenchmarkParams params) {

@@ -63,7 +63,7 @@ public final class Main {
     }
     results.sort(Comparator.comparing(StoreComparisonResult::row));
     output.printf("%s%n%s, %s%n%s%n%n", command, machine, began, versions);
-    output.print(StoreComparisonTextFormatter.of(results));
+    output.print(ComparisonTextReport.of(results));
     write(machine, began, results);
     return results.stream().anyMatch(Compared.class::isInstance) ? 0 : 1;
   }
@@ -104,7 +104,7 @@ public final class Main {
             .add("rounds", options.rounds())
             .add("seconds", options.seconds())
             .add("warm_up", options.warmUp())
-            .add("results", results.stream().map(StoreComparisonJsonFormatter::of).toList());
+            .add("results", results.stream().map(ComparisonJsonReport::of).toList());
     Files.writeString(file, Json.text(document) + "\n");
   }
 }

@@ -1,6 +1,6 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.JitCompilers;
@@ -63,8 +63,8 @@ record PeerBenchOptions(
     return BenchArguments.orExit("bench/peers", () -> parse(List.of(arguments)));
   }
 
-  AlternatingBenchmarkRunner.Durations durations() {
-    return new AlternatingBenchmarkRunner.Durations(rounds, seconds, warmUp);
+  PairedBenchmark.Durations durations() {
+    return new PairedBenchmark.Durations(rounds, seconds, warmUp);
   }
 
   private static ReplicationMode mode(String name) {

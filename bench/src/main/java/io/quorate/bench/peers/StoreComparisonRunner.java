@@ -1,6 +1,6 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.BenchmarkedStore;
 import io.quorate.bench.measurement.ProgressLog;
@@ -30,7 +30,7 @@ final class StoreComparisonRunner implements AutoCloseable {
    * The benchmark runner that compared Quorate with the previous store, or null before the first
    * comparison. The runner is kept so that Quorate does not have to be warmed up again.
    */
-  private @Nullable AlternatingBenchmarkRunner previousRunner;
+  private @Nullable PairedBenchmark previousRunner;
 
   /** Creates a comparison that records the version of each started store in {@code versions}. */
   StoreComparisonRunner(
@@ -65,7 +65,7 @@ final class StoreComparisonRunner implements AutoCloseable {
       var results = new ArrayList<StoreComparisonResult>();
       var runner =
           previousRunner == null
-              ? new AlternatingBenchmarkRunner(quorate, peer, options.durations())
+              ? new PairedBenchmark(quorate, peer, options.durations())
               : previousRunner.against(peer);
       previousRunner = runner;
       for (var row : options.rows()) results.add(compare(runner, peer, row));
@@ -75,7 +75,7 @@ final class StoreComparisonRunner implements AutoCloseable {
 
   private void start(BenchmarkedStore store, Path directory)
       throws IOException, InterruptedException {
-    AlternatingBenchmarkRunner.start(store, directory);
+    PairedBenchmark.start(store, directory);
     versions.put(store.name(), store.version());
   }
 
@@ -91,7 +91,7 @@ final class StoreComparisonRunner implements AutoCloseable {
   }
 
   private StoreComparisonResult compare(
-      AlternatingBenchmarkRunner runner, Peer peer, BenchmarkCase row) throws InterruptedException {
+      PairedBenchmark runner, Peer peer, BenchmarkCase row) throws InterruptedException {
     var meaning = peer.meaning(row);
     if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
     var term = quorate.term();

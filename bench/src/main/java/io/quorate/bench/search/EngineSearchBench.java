@@ -171,7 +171,7 @@ final class EngineSearchBench {
           }
         },
         () -> "");
-    ServerIdleDetector.await(
+    IndexBuildWaiter.await(
         () -> ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos());
   }
 

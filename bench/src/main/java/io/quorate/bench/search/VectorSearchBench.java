@@ -68,13 +68,13 @@ public final class VectorSearchBench {
     }
     if (options.parts.contains("stores")) {
       try (var quorate = new QuorateVectorStore(directory.resolve("quorate"), corpus.dimension())) {
-        var keys = new KvWriteLatency(quorate, options);
+        var keys = new WriteLatencyCheck(quorate, options);
         keys.measureBaseline();
         ProgressLog.line("quorate: loading");
         quorate.load(corpus.vectors);
         targetsMet &=
             keys.meetsTargetWhile(
-                "building indexes", () -> ServerIdleDetector.await(quorate::cpuNanos));
+                "building indexes", () -> IndexBuildWaiter.await(quorate::cpuNanos));
         try (var arcade =
             new ArcadeDbVectorStore(directory.resolve("arcadedb"), corpus.dimension())) {
           compare(quorate, arcade);
@@ -98,7 +98,7 @@ public final class VectorSearchBench {
         "quorate    recall@%d %.3f, target %.2f%n", VectorDataSet.K, recall, TARGET_RECALL);
     targetsMet &= recall >= TARGET_RECALL;
     arcade.matchRecall(corpus, recall);
-    ServerIdleDetector.await(arcade::cpuNanos);
+    IndexBuildWaiter.await(arcade::cpuNanos);
 
     // Measure searches before inserts, so that the CPU time for indexing the inserted vectors is
     // not attributed to the searches.
@@ -117,14 +117,14 @@ public final class VectorSearchBench {
 
   private void compare(List<VectorStore> stores, String label, double target, Operation operation)
       throws Exception {
-    var results = List.<List<Throughput>>of(new ArrayList<>(), new ArrayList<>());
+    var results = List.<List<ThroughputMeasurement>>of(new ArrayList<>(), new ArrayList<>());
     for (var round = 0; round <= options.rounds; round++) {
       ProgressLog.line(
           "%s, %s", label, round == 0 ? "warm-up" : "round " + round + " of " + options.rounds);
       for (var i = 0; i < stores.size(); i++) {
         var store = stores.get(i);
         var time = round == 0 ? options.warmUp : options.round;
-        var rate = Throughput.of(store, time, () -> operation.run(store, next.incrementAndGet()));
+        var rate = ThroughputMeasurement.of(store, time, () -> operation.run(store, next.incrementAndGet()));
         if (round > 0) {
           results.get(i).add(rate);
         }
@@ -135,17 +135,17 @@ public final class VectorSearchBench {
           "%-10s %-9s %,8.0f per server CPU second, %,8.0f per second%n",
           stores.get(i).name(),
           label,
-          median(results.get(i), Throughput::perCpuSecond),
-          median(results.get(i), Throughput::perSecond));
+          median(results.get(i), ThroughputMeasurement::perCpuSecond),
+          median(results.get(i), ThroughputMeasurement::perSecond));
     }
     var ratio =
-        median(results.getFirst(), Throughput::perCpuSecond)
-            / median(results.getLast(), Throughput::perCpuSecond);
+        median(results.getFirst(), ThroughputMeasurement::perCpuSecond)
+            / median(results.getLast(), ThroughputMeasurement::perCpuSecond);
     System.out.printf("%-10s %-9s %.2f x, target %.1f x%n", "ratio", label, ratio, target);
     targetsMet &= ratio >= target;
   }
 
-  private static double median(List<Throughput> rounds, ToDoubleFunction<Throughput> metric) {
+  private static double median(List<ThroughputMeasurement> rounds, ToDoubleFunction<ThroughputMeasurement> metric) {
     return rounds.stream().mapToDouble(metric).sorted().toArray()[rounds.size() / 2];
   }
 }

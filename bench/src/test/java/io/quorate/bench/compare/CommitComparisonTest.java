@@ -42,7 +42,7 @@ class CommitComparisonTest {
 
   @Test
   void theTableHasBothSidesAndTheirRatio() {
-    var lines = CommitComparisonTextFormatter.of(of(REGRESSED)).lines().toList();
+    var lines = RegressionTextReport.of(of(REGRESSED)).lines().toList();
     assertTrue(lines.get(1).startsWith("put-256  HEAD     80 [79 to 81]"), lines.get(1));
     assertTrue(lines.get(2).strip().startsWith("abc1234  100 [95 to 105]"), lines.get(2));
     assertTrue(lines.get(3).strip().startsWith("ratio    0.800"), lines.get(3));
@@ -51,7 +51,7 @@ class CommitComparisonTest {
 
   @Test
   void explainsEveryRowThatDidNotPass() {
-    var text = CommitComparisonTextFormatter.of(of(PASSED, UNCLEAR, REGRESSED, PARTIAL, NONE));
+    var text = RegressionTextReport.of(of(PASSED, UNCLEAR, REGRESSED, PARTIAL, NONE));
     assertTrue(
         text.contains("Unclear: put-256: the rate is 20.0 % lower, but the ranges overlap.\n"),
         text);
@@ -63,16 +63,16 @@ class CommitComparisonTest {
 
   @Test
   void reportsNoRegressionOnlyForACompletePassingRun() {
-    assertTrue(CommitComparisonTextFormatter.of(of(PASSED)).contains("No regression"));
+    assertTrue(RegressionTextReport.of(of(PASSED)).contains("No regression"));
     for (var other : List.of(REGRESSED, PARTIAL, NONE)) {
-      var text = CommitComparisonTextFormatter.of(of(PASSED, other));
+      var text = RegressionTextReport.of(of(PASSED, other));
       assertTrue(!text.contains("No regression"), text);
     }
   }
 
   @Test
   void theJsonHasAllRoundsAndTheSameVerdicts() {
-    var fields = CommitComparisonJsonFormatter.of(of(REGRESSED, PARTIAL)).asMap();
+    var fields = RegressionJsonReport.of(of(REGRESSED, PARTIAL)).asMap();
     assertEquals(1, fields.get("exit_code"));
     assertEquals(true, fields.get("partial"));
     var results = assertInstanceOf(List.class, fields.get("results"));

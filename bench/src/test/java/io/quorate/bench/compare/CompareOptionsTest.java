@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.bench.measurement.AlternatingBenchmarkRunner;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchmarkCase;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,7 @@ class CompareOptionsTest {
         List.of(
             BenchmarkCase.PUT_256, BenchmarkCase.PUT_1, BenchmarkCase.GET_256, BenchmarkCase.GET_1),
         options.rows());
-    assertEquals(new AlternatingBenchmarkRunner.Durations(5, 10, 45), options.durations());
+    assertEquals(new PairedBenchmark.Durations(5, 10, 45), options.durations());
     assertEquals(10, options.threshold());
     assertNull(options.json());
   }

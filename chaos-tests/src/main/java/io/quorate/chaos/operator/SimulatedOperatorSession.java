@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
  * @param otherMembers the size of the second cluster
  */
 public record SimulatedOperatorSession(
-    long seed, int members, int otherMembers, List<AdministratorAction> steps) {
+    long seed, int members, int otherMembers, List<SimulatedOperatorAction> steps) {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
   public SimulatedOperatorSession {
@@ -25,7 +25,7 @@ public record SimulatedOperatorSession(
 
   /** Returns a session that runs every step once, in a random order derived from the seed. */
   public static SimulatedOperatorSession everyStep(long seed) {
-    return random(seed, AdministratorActions.all().size());
+    return random(seed, SimulatedOperatorActions.all().size());
   }
 
   /**
@@ -34,9 +34,9 @@ public record SimulatedOperatorSession(
    */
   public static SimulatedOperatorSession random(long seed, int count) {
     var random = new SplittableRandom(seed);
-    var steps = new ArrayList<AdministratorAction>();
+    var steps = new ArrayList<SimulatedOperatorAction>();
     while (steps.size() < count) {
-      steps.addAll(FaultPhase.shuffled(AdministratorActions.all(), random));
+      steps.addAll(FaultPhase.shuffled(SimulatedOperatorActions.all(), random));
     }
     return new SimulatedOperatorSession(seed, 3, 1, steps.subList(0, count));
   }
@@ -47,7 +47,7 @@ public record SimulatedOperatorSession(
    */
   public SimulatedOperatorSession with(List<String> names) {
     return new SimulatedOperatorSession(
-        seed, members, otherMembers, names.stream().map(AdministratorActions::named).toList());
+        seed, members, otherMembers, names.stream().map(SimulatedOperatorActions::named).toList());
   }
 
   /**

@@ -4,7 +4,7 @@
  * again, swaps data directories, moves nodes, starts a node with a duplicate name, and mistypes
  * settings.
  *
- * <p>After each {@link io.quorate.chaos.operator.AdministratorAction}, the {@link
+ * <p>After each {@link io.quorate.chaos.operator.SimulatedOperatorAction}, the {@link
  * io.quorate.chaos.operator.OperatorEnvironment} checks that every acknowledged write exists in the
  * cluster that acknowledged it, that no client switched clusters without an error, that only groups
  * bootstrapped by the operator accept writes, and that every error message names the cause and a

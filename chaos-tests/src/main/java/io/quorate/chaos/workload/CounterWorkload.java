@@ -119,7 +119,7 @@ public final class CounterWorkload implements Workload {
         if (resolving && e.outcome() == Outcome.UNKNOWN) {
           resolveAndRecord(add, e);
         } else {
-          OutcomeRecording.failed(add, e);
+          OutcomeRecorder.failed(add, e);
         }
         throw e;
       }
@@ -179,7 +179,7 @@ public final class CounterWorkload implements Workload {
       var found = kv.get(key);
       read.ok(
           found.valueString().map(Long::valueOf).orElse(0L),
-          OutcomeRecording.read(found.kv(), found.header(), "linearizable"));
+          OutcomeRecorder.read(found.kv(), found.header(), "linearizable"));
     } catch (QuorateException e) {
       read.fail();
       throw e;

@@ -103,7 +103,7 @@ public final class ListAppendWorkload implements Workload {
         }
         recorded.ok(microOperations(steps, found), OperationCompletion.NONE);
       } catch (QuorateException e) {
-        OutcomeRecording.failed(recorded, e);
+        OutcomeRecorder.failed(recorded, e);
         throw e;
       }
     }

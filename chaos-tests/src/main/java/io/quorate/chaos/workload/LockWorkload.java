@@ -131,7 +131,7 @@ public final class LockWorkload implements Workload {
         acquire.fail();
         return 0;
       } catch (QuorateException e) {
-        OutcomeRecording.failed(acquire, e);
+        OutcomeRecorder.failed(acquire, e);
         throw e;
       }
     }
@@ -157,7 +157,7 @@ public final class LockWorkload implements Workload {
           write.fail();
         }
       } catch (QuorateException e) {
-        OutcomeRecording.failed(write, e);
+        OutcomeRecorder.failed(write, e);
         throw e;
       }
     }

@@ -78,10 +78,10 @@ public final class SessionWorkload implements Workload {
       var write = recorder.invoke(OperationKind.WRITE, key, value);
       try {
         var put = kv.put(key, value);
-        write.ok(OutcomeRecording.written(put));
+        write.ok(OutcomeRecorder.written(put));
         advanceToken(put.write().token());
       } catch (QuorateException e) {
-        OutcomeRecording.failed(write, e);
+        OutcomeRecorder.failed(write, e);
         throw e;
       }
     }
@@ -96,7 +96,7 @@ public final class SessionWorkload implements Workload {
         var found = reader.get(key);
         read.ok(
             found.valueString().orElse(null),
-            OutcomeRecording.read(found.kv(), found.header(), "session"));
+            OutcomeRecorder.read(found.kv(), found.header(), "session"));
         advanceToken(found.header().token());
       } catch (QuorateException e) {
         read.fail();

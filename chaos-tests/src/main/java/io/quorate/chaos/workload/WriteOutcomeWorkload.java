@@ -161,7 +161,7 @@ public final class WriteOutcomeWorkload implements Workload {
             level instanceof Consistency.AtLeast ? "session" : level.toString().split(":", 2)[0];
         read.ok(
             found.valueString().orElse(null),
-            OutcomeRecording.read(found.kv(), found.header(), guarantee));
+            OutcomeRecorder.read(found.kv(), found.header(), guarantee));
         knownVersions.put(key, found.kv().map(kv -> kv.version()).orElse(0L));
         var readToken = found.header().token();
         if (token != null) {

@@ -3,7 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
@@ -133,8 +133,8 @@ final class BackupCreateCommand extends ClientCommand {
                     backup.id(),
                     backup.node(),
                     DurationFormat.of(elapsed),
-                    Plural.of(backup.keys(), "key"),
-                    Plural.of(backup.documents(), "document"),
+                    PluralFormatter.of(backup.keys(), "key"),
+                    PluralFormatter.of(backup.documents(), "document"),
                     backup.index(),
                     backup.digest()));
     output()

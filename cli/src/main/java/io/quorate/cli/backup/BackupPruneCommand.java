@@ -2,7 +2,7 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.json.Json;
 import io.quorate.server.backup.ProgressListener;
 import java.io.IOException;
@@ -54,8 +54,8 @@ final class BackupPruneCommand extends Subcommand {
           .line(
               "Deleted %s and %s, %s."
                   .formatted(
-                      Plural.of(pruned.backups().size(), "backup"),
-                      Plural.of(pruned.files(), "file"),
+                      PluralFormatter.of(pruned.backups().size(), "backup"),
+                      PluralFormatter.of(pruned.files(), "file"),
                       BackupProgressPrinter.formatSize(pruned.bytes())));
       if (!pruned.unreadable().isEmpty()) {
         output()

@@ -3,7 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.RestoreJob;
@@ -158,8 +158,8 @@ final class BackupRestoreCommand extends Subcommand {
                       backup.id(),
                       backup.cluster(),
                       backup.index(),
-                      Plural.of(backup.keys(), "key"),
-                      Plural.of(backup.documents(), "document"),
+                      PluralFormatter.of(backup.keys(), "key"),
+                      PluralFormatter.of(backup.documents(), "document"),
                       BackupProgressPrinter.formatSize(backup.sizeBytes()),
                       backup.digest()));
       output()

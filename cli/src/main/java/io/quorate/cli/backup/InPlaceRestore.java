@@ -3,7 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Admin;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -82,8 +82,8 @@ record InPlaceRestore(
                 backup.id(),
                 backup.time().truncatedTo(ChronoUnit.SECONDS),
                 backup.index(),
-                Plural.of(backup.keys(), "key"),
-                Plural.of(backup.documents(), "document"),
+                PluralFormatter.of(backup.keys(), "key"),
+                PluralFormatter.of(backup.documents(), "document"),
                 BackupProgressPrinter.formatSize(backup.sizeBytes()),
                 lost));
     if (retainedIndex < backup.index()) {

@@ -1,6 +1,6 @@
 package io.quorate.cli.bench;
 
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.load.LoadPlan;
 import io.quorate.harness.load.LoadRun;
 import io.quorate.harness.load.OperationKind;
@@ -33,7 +33,7 @@ record BenchConfig(
   String title() {
     var load =
         switch (schedule) {
-          case SendSchedule.Closed closed -> Plural.of(closed.callers(), "caller");
+          case SendSchedule.Closed closed -> PluralFormatter.of(closed.callers(), "caller");
           case SendSchedule.Open open -> "%,.1f operations per second".formatted(open.rate());
         };
     return "%s: %s over %,d %s, %,d keys, values of %,d bytes, %,d s after %,d s of warm-up"

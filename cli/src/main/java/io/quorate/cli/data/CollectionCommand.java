@@ -4,7 +4,7 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
@@ -147,11 +147,11 @@ public final class CollectionCommand extends CommandGroup {
       var documents = client.collection(name).describe().map(CollectionInfo::documents).orElse(0L);
       if (documents > 0 && !yes) {
         ConfirmationPrompt.require(
-            terminal(), "This deletes " + Plural.of(documents, "document") + ".");
+            terminal(), "This deletes " + PluralFormatter.of(documents, "document") + ".");
       }
       var dropped = client.collection(name).drop();
       if (output().json()) output().document(DocumentParser.json(dropped));
-      else output().line(name + " dropped, " + Plural.of(dropped.documents(), "document"));
+      else output().line(name + " dropped, " + PluralFormatter.of(dropped.documents(), "document"));
       return ExitCode.OK;
     }
   }
@@ -170,7 +170,7 @@ public final class CollectionCommand extends CommandGroup {
         "%s: %s, %s%s%s"
             .formatted(
                 collection.name(),
-                Plural.of(collection.documents(), "document"),
+                PluralFormatter.of(collection.documents(), "document"),
                 options.dimension() == 0
                     ? "no vectors"
                     : "%d dimension%s, %s"
@@ -192,7 +192,7 @@ public final class CollectionCommand extends CommandGroup {
             "%s: %s indexed on the responding node%s"
                 .formatted(
                     index.content(),
-                    Plural.of(index.documents(), "document"),
+                    PluralFormatter.of(index.documents(), "document"),
                     index.remaining().isZero()
                         ? ""
                         : ", complete in about %,d s"

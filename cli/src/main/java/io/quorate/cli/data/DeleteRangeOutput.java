@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.output.Output;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.json.Json;
 
@@ -16,7 +16,7 @@ final class DeleteRangeOutput {
     } else {
       output.line(
           "deleted "
-              + Plural.of(result.deleted(), "key")
+              + PluralFormatter.of(result.deleted(), "key")
               + ", "
               + WriteOptions.text(result.write()));
     }

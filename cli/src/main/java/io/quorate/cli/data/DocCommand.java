@@ -5,7 +5,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Bytes;
 import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
@@ -300,7 +300,7 @@ public final class DocCommand extends CommandGroup {
       if (output().json()) {
         output().document(Json.fields().add("deleted", deleted.deleted()));
       } else {
-        output().line(Plural.of(deleted.deleted(), "document") + " deleted");
+        output().line(PluralFormatter.of(deleted.deleted(), "document") + " deleted");
       }
       return ExitCode.OK;
     }

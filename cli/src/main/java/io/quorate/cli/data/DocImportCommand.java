@@ -3,7 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncDocumentCollection;
 import io.quorate.client.Document;
@@ -114,7 +114,7 @@ final class DocImportCommand extends ClientCommand {
     long withoutVector;
     try (var source = open(client.collection(collection).withTimeout(timeout));
         var progress =
-            new ProgressLine(terminal(), count -> "imported " + Plural.of(count, "document"))) {
+            new ProgressLine(terminal(), count -> "imported " + PluralFormatter.of(count, "document"))) {
       send(source, target, progress);
       withoutVector = source.withoutVector();
     }
@@ -131,14 +131,14 @@ final class DocImportCommand extends ClientCommand {
           .line(
               "imported %s in %.1f s: %,.0f documents/s"
                   .formatted(
-                      Plural.of(imported, "document"),
+                      PluralFormatter.of(imported, "document"),
                       seconds,
                       imported / Math.max(seconds, 0.001)));
       if (withoutVector > 0) {
         output()
             .note(
                 "%s no vector and will not be found by a vector search"
-                    .formatted(Plural.of(withoutVector, "document", "has", "have")));
+                    .formatted(PluralFormatter.of(withoutVector, "document", "has", "have")));
       }
     }
     return ExitCode.OK;
@@ -194,7 +194,7 @@ final class DocImportCommand extends ClientCommand {
       throw e.withContext(
           "",
           "%s written; use --skip %d to resume."
-              .formatted(Plural.of(imported, "document", "was", "were"), skip + imported));
+              .formatted(PluralFormatter.of(imported, "document", "was", "were"), skip + imported));
     }
   }
 

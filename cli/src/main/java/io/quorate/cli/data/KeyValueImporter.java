@@ -4,7 +4,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.data.ImportJournal.Checkpoint;
 import io.quorate.cli.data.KeyValueSource.Pair;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncKv;
 import io.quorate.client.PutResult;
@@ -116,7 +116,7 @@ final class KeyValueImporter {
       throw CommandFailure.ofBatch(failure, keys > 0, inFlight.stream().map(PendingPut::put))
           .withContext(
               position,
-              Plural.of(checkpoint.pairs(), "key", "was", "were")
+              PluralFormatter.of(checkpoint.pairs(), "key", "was", "were")
                   + " imported; run the same command again to resume.");
     }
     checkpoint = oldest.checkpointAfter();

@@ -3,7 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
@@ -61,13 +61,13 @@ final class KvExportCommand extends ClientCommand {
     var count = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
-        var progress = new ProgressLine(terminal(), keys -> "exported " + Plural.of(keys, "key"))) {
+        var progress = new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
       for (var kv : cursor) {
         out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);
       }
     }
-    output().note("exported " + Plural.of(count, "key"));
+    output().note("exported " + PluralFormatter.of(count, "key"));
     return ExitCode.OK;
   }
 

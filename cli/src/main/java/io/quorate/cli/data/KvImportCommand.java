@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
@@ -81,13 +81,13 @@ final class KvImportCommand extends ClientCommand {
           .line(
               "imported %s, %s, in %.1f s: %,.0f keys/s%s"
                   .formatted(
-                      Plural.of(summary.keys(), "key"),
-                      Plural.of(summary.bytes(), "byte"),
+                      PluralFormatter.of(summary.keys(), "key"),
+                      PluralFormatter.of(summary.bytes(), "byte"),
                       summary.seconds(),
                       summary.rate(),
                       summary.resumedFrom() == 0
                           ? ""
-                          : ", resumed after " + Plural.of(summary.resumedFrom(), "key")));
+                          : ", resumed after " + PluralFormatter.of(summary.resumedFrom(), "key")));
     }
     return ExitCode.OK;
   }
@@ -98,6 +98,6 @@ final class KvImportCommand extends ClientCommand {
   }
 
   private ProgressLine progress() {
-    return new ProgressLine(terminal(), count -> "imported " + Plural.of(count, "key"));
+    return new ProgressLine(terminal(), count -> "imported " + PluralFormatter.of(count, "key"));
   }
 }

@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
@@ -132,7 +132,7 @@ final class KvVerifyCommand extends ClientCommand {
         .line(
             ok
                 ? "%s, byte for byte the same on %s, in %.1f s"
-                    .formatted(Plural.of(keys, "key"), Plural.of(nodes.size(), "node"), seconds)
+                    .formatted(PluralFormatter.of(keys, "key"), PluralFormatter.of(nodes.size(), "node"), seconds)
                 : "verification failed: some keys are missing or different");
   }
 }

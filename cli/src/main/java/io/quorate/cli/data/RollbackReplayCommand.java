@@ -1,7 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
@@ -157,7 +157,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
       output()
           .line(
               "Replay does not repeat the creation or removal of %s. If `quorate rollback list` shows a FILE, it contains the logged operations."
-                  .formatted(Plural.of(collections, "collection")));
+                  .formatted(PluralFormatter.of(collections, "collection")));
     }
   }
 

@@ -2,7 +2,7 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScrubReport;
@@ -113,8 +113,8 @@ public final class ScrubCommand extends ClientCommand {
             "%s: %s, %s in total, at log index %d, in %.1f s"
                 .formatted(
                     label(scrub.result()).replace('_', ' '),
-                    Plural.of(scrub.keys(), "key"),
-                    Plural.of(scrub.records(), "record"),
+                    PluralFormatter.of(scrub.keys(), "key"),
+                    PluralFormatter.of(scrub.records(), "record"),
                     scrub.index(),
                     scrub.took().toMillis() / 1e3));
     for (var each : scrub.nodes()) {

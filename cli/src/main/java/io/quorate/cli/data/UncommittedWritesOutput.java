@@ -1,6 +1,6 @@
 package io.quorate.cli.data;
 
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.json.Json;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public final class UncommittedWritesOutput {
     var lines = new ArrayList<String>();
     lines.add(
         "%s may not be committed and may never have been acknowledged, but will take effect:"
-            .formatted(Plural.of(pending.operations(), "logged write")));
+            .formatted(PluralFormatter.of(pending.operations(), "logged write")));
     pending.targets().forEach(target -> lines.add("  " + text(target)));
     if (pending.truncated()) lines.add("  and more");
     return lines;

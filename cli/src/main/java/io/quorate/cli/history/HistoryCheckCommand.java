@@ -11,7 +11,7 @@ import io.quorate.checker.history.Operation;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -170,12 +170,12 @@ final class HistoryCheckCommand extends Subcommand {
             "%s: %s (%s)"
                 .formatted(
                     verdict(violations, unknowns),
-                    Plural.of(history.operations().size(), "operation"),
+                    PluralFormatter.of(history.operations().size(), "operation"),
                     checked.isEmpty() ? "no checker applies" : String.join(", ", checked)));
   }
 
   private static String verdict(List<Violation> violations, List<String> unknowns) {
-    if (!violations.isEmpty()) return "VIOLATED, " + Plural.of(violations.size(), "time");
+    if (!violations.isEmpty()) return "VIOLATED, " + PluralFormatter.of(violations.size(), "time");
     return unknowns.isEmpty() ? "linearizable" : "UNKNOWN";
   }
 

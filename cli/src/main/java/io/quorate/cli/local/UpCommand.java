@@ -4,7 +4,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
-import io.quorate.cli.output.Plural;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
@@ -167,8 +167,8 @@ public final class UpCommand extends Subcommand {
               "Restored backup %s: %s and %s at index %d."
                   .formatted(
                       backup.id(),
-                      Plural.of(backup.keys(), "key"),
-                      Plural.of(backup.documents(), "document"),
+                      PluralFormatter.of(backup.keys(), "key"),
+                      PluralFormatter.of(backup.documents(), "document"),
                       backup.index()));
     }
   }

@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** Implements {@link Admin} with blocking calls to the gRPC Cluster service. Thread-safe. */
-record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implements Admin {
+record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) implements Admin {
 
   @Override
   public Admin withTimeout(Duration newTimeout) {
@@ -43,7 +43,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   @Override
   public ClusterStatus status() {
     var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
     return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
   }
 
@@ -55,7 +55,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   @Override
   public NodeStatus localStatus(String endpoint) {
     var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
     return StatusDecoder.node(
         unary.queryNode(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
   }
@@ -82,7 +82,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
     var request =
         TransferRequest.newBuilder()
             .setTarget(node)
-            .setTimeoutMs(UnaryCalls.serverTimeoutMs(transferTimeout))
+            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(transferTimeout))
             .setBy(clientName)
             .setTrigger("transfer")
             .build();
@@ -94,7 +94,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
   public LeaderChange stepDown() {
     var request =
         StepDownRequest.newBuilder()
-            .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout))
+            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
             .setBy(clientName)
             .setTrigger("step_down")
             .build();
@@ -127,7 +127,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
             .setAddress(address)
             .setAs(role.name().toLowerCase(Locale.ROOT))
             .setBy(clientName)
-            .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout))
+            .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
             .build();
     return toMembershipChange(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
   }
@@ -236,7 +236,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
     return StatusDecoder.scrub(
         unary.query(
             ClusterGrpc.getScrubMethod(),
-            request.setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build(),
+            request.setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build(),
             timeout));
   }
 
@@ -249,7 +249,7 @@ record AdminImpl(UnaryCalls unary, Duration timeout, String clientName) implemen
     return NodeRequest.newBuilder()
         .setNode(node)
         .setBy(clientName)
-        .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout));
+        .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout));
   }
 
   private static MembershipChange toMembershipChange(MembershipReply reply) {

@@ -41,7 +41,7 @@ public final class ClientImpl implements QuorateClient {
   private final ClientContext context;
   private final KvCalls kvCalls;
   private final CallOptions callOptions;
-  private final UnaryCalls unary;
+  private final UnaryRpcClient unary;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   public ClientImpl(
@@ -52,7 +52,7 @@ public final class ClientImpl implements QuorateClient {
     context = new ClientContext(settings, callbacks);
     kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
     callOptions = CallOptions.of(settings);
-    unary = new UnaryCalls(context);
+    unary = new UnaryRpcClient(context);
   }
 
   @Override

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * keeps serving; then all nodes switch to it together. The calling thread drives the process, so if
  * the caller stops before the switch, the cluster is unchanged.
  */
-record InPlaceRestore(UnaryCalls unary, Duration timeout, RestorePoint backup) {
+record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backup) {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

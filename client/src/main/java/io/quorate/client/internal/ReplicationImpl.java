@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Implements {@link Replication} with blocking calls to the gRPC Cluster service. Thread-safe. */
-record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements Replication {
+record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implements Replication {
   /**
    * Orders rollbacks (saved sets of rolled-back writes) by the log position of their last write. On
    * a tie, a rollback that has already been replayed sorts last and so takes precedence.
@@ -44,7 +44,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
   @Override
   public ReplicationStatus status() {
     var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)).build();
+        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
     return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout))
         .replication();
   }
@@ -88,7 +88,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
             PromotionRequest.newBuilder()
                 .setNode(node)
                 .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
-                .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
+                .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)));
   }
 
   @Override
@@ -107,7 +107,7 @@ record ReplicationImpl(UnaryCalls unary, KvImpl kv, Duration timeout) implements
                 .setMode(mode)
                 .setSyncQuorum(syncQuorum)
                 .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
-                .setTimeoutMs(UnaryCalls.serverTimeoutMs(timeout)));
+                .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)));
   }
 
   @Override

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * Queries all nodes for the cluster status in parallel and merges their views. Blocks the calling
  * thread.
  */
-record StatusCollector(UnaryCalls unary, Duration timeout) {
+record StatusCollector(UnaryRpcClient unary, Duration timeout) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   /**
@@ -65,7 +65,7 @@ record StatusCollector(UnaryCalls unary, Duration timeout) {
   }
 
   private static StatusRequest request(Duration limit) {
-    return StatusRequest.newBuilder().setTimeoutMs(UnaryCalls.serverTimeoutMs(limit)).build();
+    return StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(limit)).build();
   }
 
   private Optional<ClusterStatus> query(String address, Duration limit) {

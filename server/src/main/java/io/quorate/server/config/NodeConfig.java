@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The complete, validated configuration of a node, with one nested record per feature. {@link
- * SettingCatalog} describes each setting, and {@link ConfigExplain} prints those descriptions.
+ * SettingCatalog} describes each setting, and {@link ConfigExplainer} prints those descriptions.
  * Sizes are in bytes.
  *
  * @param cluster the name of the cluster

@@ -276,7 +276,7 @@ class ReplicationConfigTest {
   @Test
   void explainShowsCanonicalKeysAndTheirSources() {
     String text =
-        ConfigExplain.explain(
+        ConfigExplainer.explain(
             null,
             environment("REPLICATION_ROLE=master\nREPLICATION_HEARTBEAT_INTERVAL=5"),
             EMPTY,

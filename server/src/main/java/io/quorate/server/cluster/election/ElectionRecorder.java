@@ -74,7 +74,7 @@ public final class ElectionRecorder {
   private final CommandProposer proposals;
   private final ElectionObservations signals;
   private final StepDownAnnouncements intents;
-  private final LeaderFailureReportCollector failureReports;
+  private final LeaderFailureInvestigator failureReports;
   private final InstantSource wallClock;
   private final Executor threads;
 
@@ -99,7 +99,7 @@ public final class ElectionRecorder {
       CommandProposer proposals,
       ElectionObservations signals,
       StepDownAnnouncements intents,
-      LeaderFailureReportCollector failureReports,
+      LeaderFailureInvestigator failureReports,
       InstantSource wallClock,
       Executor threads) {
     this.replicator = replicator;
@@ -113,7 +113,7 @@ public final class ElectionRecorder {
   }
 
   public void start() {
-    new LeaderTermListener(
+    new BecameLeaderNotifier(
             replicator,
             term -> {
               long now = wallClock.millis();
@@ -189,11 +189,11 @@ public final class ElectionRecorder {
   private void correctNext(List<RecordElection> missed) {
     for (RecordElection election : missed) {
       List<RecordElection> all = registry.elections(MAX_LISTED);
-      String before = ElectionRecordUpdate.leaderBefore(all, election.term());
-      ElectionRecordUpdate.next(all, election.term())
+      String before = ElectionHistoryCorrections.leaderBefore(all, election.term());
+      ElectionHistoryCorrections.next(all, election.term())
           .filter(next -> !next.from().equals(election.to()) && next.from().equals(before))
           .ifPresent(
-              next -> tryCommit(ElectionRecordUpdate.withPreviousLeader(next, election.to())));
+              next -> tryCommit(ElectionHistoryCorrections.withPreviousLeader(next, election.to())));
     }
   }
 
@@ -240,7 +240,7 @@ public final class ElectionRecorder {
   private RecordElection describeUnrecorded(LeaderTerm led, List<RecordElection> recorded) {
     // The exact time is unknown, so use the time of the next election as an upper bound.
     long wallMs =
-        ElectionRecordUpdate.next(recorded, led.term())
+        ElectionHistoryCorrections.next(recorded, led.term())
             .map(RecordElection::wallMs)
             .orElse(electedAtMs == 0 ? wallClock.millis() : electedAtMs);
     LeaderTerm former = signals.leaderBefore(led.term());
@@ -314,7 +314,7 @@ public final class ElectionRecorder {
    * This is the fallback when all nodes have restarted and no longer remember the previous leader.
    */
   private String lastRecorded(long beforeTerm) {
-    return ElectionRecordUpdate.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
+    return ElectionHistoryCorrections.leaderBefore(registry.elections(MAX_LISTED), beforeTerm);
   }
 
   /**
@@ -342,14 +342,14 @@ public final class ElectionRecorder {
         .forEach(led -> signals.addReportedLeader(new LeaderTerm(led.getTerm(), led.getNodeId())));
     recordMissed(replicator.leadership().term(), Deadline.after(Deadline.DEFAULT));
     RecordElection election =
-        ElectionRecordUpdate.electionReplacing(registry.elections(MAX_AMENDABLE), leader)
+        ElectionHistoryCorrections.electionReplacing(registry.elections(MAX_AMENDABLE), leader)
             .orElseThrow(
                 () -> RequestException.unavailable("the leader change has not been recorded yet"));
     if (election.details().reported()
         || !election.from().equals(replicator.membership().nameOf(leader.getNodeId()))) {
       return;
     }
-    RecordElection amended = ElectionRecordUpdate.of(election, leader);
+    RecordElection amended = ElectionHistoryCorrections.of(election, leader);
     LOG.info("cause of the election in {}: {}", TermFormat.format(amended.term()), amended.cause());
     BlockingWaits.result(
         proposals.propose(amended),

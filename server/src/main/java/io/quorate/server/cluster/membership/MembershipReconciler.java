@@ -53,7 +53,7 @@ public final class MembershipReconciler implements AutoCloseable {
   private final MemberRegistrar registration;
   private final PeerHealth health;
   private final CommandProposer proposals;
-  private final LogEntryVersionNegotiator versionMonitor;
+  private final LogFormatNegotiator versionMonitor;
 
   /**
    * The peers that were admitted as learners but are not in the Raft configuration yet, keyed by
@@ -97,7 +97,7 @@ public final class MembershipReconciler implements AutoCloseable {
     this.registration = registration;
     this.health = health;
     this.proposals = proposals;
-    this.versionMonitor = new LogEntryVersionNegotiator(replicator, health, versions);
+    this.versionMonitor = new LogFormatNegotiator(replicator, health, versions);
     this.backoff = new MembershipChangeBackoff(nanoTime);
   }
 

@@ -16,7 +16,7 @@ import io.quorate.server.raft.ratis.WarmupGroup;
 import io.quorate.server.raft.ratis.WarmupMember;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.request.write.WriteConcernWaiter;
-import io.quorate.server.request.write.WriteReplies;
+import io.quorate.server.request.write.WriteReplyBuilder;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
 import java.io.IOException;
@@ -219,7 +219,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
                           RequestException.unavailable(
                               "forwarding is not supported during warm-up"))),
               new WriteValidator(WarmupClient.MESSAGE_BYTES),
-              new WriteReplies(leader.groupId(), leader.self()),
+              new WriteReplyBuilder(leader.groupId(), leader.self()),
               () -> CompletableFuture.completedFuture(null));
       WarmupClient.write(
           writes, new NoReads(), new StaticTopology(), BURSTS, BURST_SIZE, this::isStopping);

@@ -11,13 +11,13 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.ClusterRegistry;
 import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.NodeProfile;
-import io.quorate.server.cluster.StateClusterRegistry;
+import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.LeadershipLossReporter;
 import io.quorate.server.cluster.election.LocalElectionObservations;
-import io.quorate.server.cluster.election.RemoteFailureReportCollector;
+import io.quorate.server.cluster.election.RemoteLeaderFailureInvestigator;
 import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.membership.MemberRegistrar;
@@ -86,8 +86,8 @@ final class ClusterManager implements AutoCloseable {
                     new PauseMonitor(core.config.raft().electionTimeoutMin().dividedBy(2))),
                 stalls),
             core.config.raft().electionTimeoutMax().multipliedBy(2));
-    RemoteFailureReportCollector failureReports =
-        new RemoteFailureReportCollector(
+    RemoteLeaderFailureInvestigator failureReports =
+        new RemoteLeaderFailureInvestigator(
             replicator,
             core.failover,
             core.peerConnections,
@@ -95,7 +95,7 @@ final class ClusterManager implements AutoCloseable {
     this.threads = new VirtualThreadExecutor("topology-");
     NodeProfile profile = core.node.profile();
     PeerHealth health = leadership.health;
-    ClusterRegistry registry = new StateClusterRegistry(core.state::view);
+    ClusterRegistry registry = new StateMachineClusterRegistry(core.state::view);
     CommandProposer proposals = newProposals(core, requests);
     MembershipChanger reconfiguration = new MembershipChanger(replicator);
     this.registration =
@@ -162,7 +162,7 @@ final class ClusterManager implements AutoCloseable {
         CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS));
   }
 
-  private void registerPeerHandlers(RemoteFailureReportCollector failureReports) {
+  private void registerPeerHandlers(RemoteLeaderFailureInvestigator failureReports) {
     core.dispatcher.onRequest(
         KindCase.STATUS_REQUEST,
         (_, _) ->

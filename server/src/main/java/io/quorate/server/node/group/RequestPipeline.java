@@ -18,7 +18,7 @@ import io.quorate.server.request.read.WitnessReadRejector;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteForwarder;
 import io.quorate.server.request.write.WriteRejection;
-import io.quorate.server.request.write.WriteReplies;
+import io.quorate.server.request.write.WriteReplyBuilder;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
 import io.quorate.server.storage.index.SearchIndexes;
@@ -109,7 +109,7 @@ final class RequestPipeline {
             leaderChanges,
             () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken)),
         new WriteValidator(core.config.limits().valueBytes()),
-        new WriteReplies(replicator.groupId(), core.node.profile().name()),
+        new WriteReplyBuilder(replicator.groupId(), core.node.profile().name()),
         core.versions::negotiated,
         this::writeRejection);
   }

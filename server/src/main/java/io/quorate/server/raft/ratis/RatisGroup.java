@@ -62,7 +62,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final RaftEventExecutor events = new RaftEventExecutor();
   private final PendingEntries pending;
   private final LocalRaftMember division;
-  private final RaftAdmin admin;
+  private final RaftAdminClient admin;
   private final RaftLogProgress log;
   private final ElectionMonitor elections;
   private final PeerChannels channels;
@@ -116,7 +116,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
     this.pending = new PendingEntries(failures);
     this.division = new LocalRaftMember(host, spec, requests, pending, events, registry);
-    this.admin = new RaftAdmin(server, requests, failures);
+    this.admin = new RaftAdminClient(server, requests, failures);
     this.watermarkGate =
         new HighWatermarkGate(
             self,

@@ -55,7 +55,7 @@ public final class LeaderReadIndex implements AutoCloseable {
   private final LeaderLease lease;
   private final RequestCoalescer<ConfirmedReadIndex> rounds =
       new RequestCoalescer<>(this::startRound);
-  private final LeaseRenewal renewal;
+  private final LeaderLeaseRenewer renewal;
 
   public LeaderReadIndex(Consensus consensus, PeerTransport transport) {
     this(consensus, transport, System::nanoTime);
@@ -66,7 +66,7 @@ public final class LeaderReadIndex implements AutoCloseable {
     this.transport = transport;
     this.nanoTime = nanoTime;
     this.lease = new LeaderLease(consensus.minElectionTimeout().toNanos(), nanoTime);
-    this.renewal = new LeaseRenewal(consensus.minElectionTimeout().dividedBy(3), this::confirm);
+    this.renewal = new LeaderLeaseRenewer(consensus.minElectionTimeout().dividedBy(3), this::confirm);
   }
 
   public LeaderLease lease() {

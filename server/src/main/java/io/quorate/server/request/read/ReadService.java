@@ -66,7 +66,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private final Consensus consensus;
   private final ReadBarrier barrier;
   private final StateAccess state;
-  private final ResponseHeaders headers;
+  private final ResponseHeaderBuilder headers;
   final ScanCursorTable cursors;
   private final ReadErrorMapper failures;
 
@@ -140,7 +140,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
             leaderChanges);
     this.barrier = new ReadBarrier(consensus, state, readPoints, readIndex.lease(), nanoTime);
     this.state = state;
-    this.headers = new ResponseHeaders(consensus, nodeName);
+    this.headers = new ResponseHeaderBuilder(consensus, nodeName);
     this.cursors = new ScanCursorTable(state, consensus.self(), cursorLimits, nanoTime);
     this.failures = new ReadErrorMapper(state, onCorruption);
   }

@@ -34,7 +34,7 @@ public final class WriteService implements WriteApi {
   private final WriteConcernWaiter concerns;
   private final WriteApi forwarder;
   private final WriteValidator validator;
-  private final WriteReplies replies;
+  private final WriteReplyBuilder replies;
   private final Supplier<CompletableFuture<Void>> memberVersionsKnown;
   private final Supplier<Optional<WriteRejection>> rejection;
 
@@ -48,7 +48,7 @@ public final class WriteService implements WriteApi {
       WriteConcernWaiter concerns,
       WriteApi forwarder,
       WriteValidator validator,
-      WriteReplies replies,
+      WriteReplyBuilder replies,
       Supplier<CompletableFuture<Void>> memberVersionsKnown) {
     this(
         consensus,
@@ -77,7 +77,7 @@ public final class WriteService implements WriteApi {
       WriteConcernWaiter concerns,
       WriteApi forwarder,
       WriteValidator validator,
-      WriteReplies replies,
+      WriteReplyBuilder replies,
       Supplier<CompletableFuture<Void>> memberVersionsKnown,
       Supplier<Optional<WriteRejection>> rejection) {
     this.rejection = rejection;

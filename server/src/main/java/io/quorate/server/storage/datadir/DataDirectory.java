@@ -185,8 +185,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       DurableFiles.replace(root.resolve("node.json"), record.toJson());
     }
     GroupSpec entered = record.formed();
-    if (entered != null && LegacyLayout.isUsedIn(root)) {
-      LegacyLayout.migrate(root, groupDirectory(root, entered.groupId()));
+    if (entered != null && LegacyLayoutMigrator.isUsedIn(root)) {
+      LegacyLayoutMigrator.migrate(root, groupDirectory(root, entered.groupId()));
     }
     return record;
   }

@@ -4,7 +4,7 @@ import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex.DocumentUpdate;
-import io.quorate.engine.DocumentChanges;
+import io.quorate.engine.DocumentUpdateExtractor;
 import io.quorate.engine.StateView;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -309,7 +309,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       hasGap = true;
       return;
     }
-    for (DocumentUpdate each : DocumentChanges.of(content().name(), changes)) {
+    for (DocumentUpdate each : DocumentUpdateExtractor.of(content().name(), changes)) {
       if (each.change() > lastReadChange) {
         pending.add(each);
       }
@@ -426,7 +426,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
         for (BytesRef term = in.term();
             term != null && (end == null || term.compareTo(end) <= 0);
             term = in.next()) {
-          known.add(SegmentKeys.bytes(term));
+          known.add(SegmentKeyReader.bytes(term));
         }
       }
     }

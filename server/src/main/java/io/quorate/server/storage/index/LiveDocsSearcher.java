@@ -132,7 +132,7 @@ final class LiveDocsSearcher extends IndexSearcher {
 
     @Override
     public LeafCollector getLeafCollector(LeafReaderContext leaf) {
-      var keys = new SegmentKeys(leaf);
+      var keys = new SegmentKeyReader(leaf);
       int[] hidden = segments.get(leaf.ord).hidden;
       return new LeafCollector() {
         private @Nullable Scorable scorer;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The HNSW vector index of a collection. It stores each distinct vector once, keyed by its hash.
  */
-final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.EntryPoint>>> {
+final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinder.EntryPoint>>> {
   static final String VECTOR = "vector";
 
   /**
@@ -57,12 +57,12 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   private static final double MAX_UNMERGED_FRACTION = 0.2;
 
   private final DistinctVectors vectors;
-  private final UnreachableVectors unreachable;
+  private final UnreachableVectorFinder unreachable;
 
   VectorIndex(DistinctVectors vectors, Path directory) throws IOException {
     super(directory, config(vectors.dimension()));
     this.vectors = vectors;
-    this.unreachable = new UnreachableVectors(similarity());
+    this.unreachable = new UnreachableVectorFinder(similarity());
   }
 
   private static IndexWriterConfig config(int dimension) {
@@ -86,7 +86,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
    * @param changes the number of changes applied in the caller's view
    */
   SearchIndex.@Nullable VectorSnapshot searcher(long generation, long changes) {
-    IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> snapshot =
+    IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> snapshot =
         acquireSnapshot(generation, changes);
     return snapshot == null ? null : new VectorSearcher(snapshot, similarity(), this::markDamaged);
   }
@@ -190,7 +190,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectors.Ent
   }
 
   @Override
-  List<List<UnreachableVectors.EntryPoint>> auxiliaryData(DirectoryReader of) {
+  List<List<UnreachableVectorFinder.EntryPoint>> auxiliaryData(DirectoryReader of) {
     return unreachable.all(of);
   }
 }

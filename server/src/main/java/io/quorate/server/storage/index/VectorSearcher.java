@@ -34,7 +34,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    */
   private static final int DEVIATIONS = 16;
 
-  private final IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> index;
+  private final IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index;
   private final VectorSimilarityFunction similarity;
   private final Runnable onDamaged;
 
@@ -44,7 +44,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    * @param onDamaged the callback to invoke if the index cannot be read
    */
   VectorSearcher(
-      IndexSnapshot<List<List<UnreachableVectors.EntryPoint>>> index,
+      IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index,
       VectorSimilarityFunction similarity,
       Runnable onDamaged) {
     this.index = index;
@@ -59,9 +59,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       float[] scaled = scaled(target, index.position().scale());
       var all = new ArrayList<ScoreDoc>();
       for (LeafReaderContext segment : index.reader().leaves()) {
-        int minCandidates = limit + UnreachableVectors.candidates(segment, target.length);
+        int minCandidates = limit + UnreachableVectorFinder.candidates(segment, target.length);
         var search =
-            new GraphSearch(
+            new SegmentGraphSearcher(
                 segment,
                 similarity,
                 index.auxiliaryData().get(segment.ord),
@@ -110,10 +110,10 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     BinaryDocValues holders = segment.reader().getBinaryDocValues(VectorIndex.HOLDER);
     Bytes holder =
         holders != null && holders.advanceExact(segmentDocId)
-            ? SegmentKeys.bytes(holders.binaryValue())
+            ? SegmentKeyReader.bytes(holders.binaryValue())
             : null;
     return new Neighbor(
-        VectorIndex.hash(new SegmentKeys(segment).of(segmentDocId)),
+        VectorIndex.hash(new SegmentKeyReader(segment).of(segmentDocId)),
         holder == null || holder.isEmpty() ? null : holder);
   }
 
@@ -150,7 +150,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
 
   /** A lazy filter that is evaluated only for the documents that a graph search visits. */
   private static final class LazyFilter extends AcceptDocs implements Bits {
-    private final SegmentKeys keys;
+    private final SegmentKeyReader keys;
     private final @Nullable Bits live;
     private final LeafReaderContext leaf;
     private final Predicate<Hash128> filter;
@@ -164,7 +164,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     LazyFilter(LeafReaderContext leaf, Predicate<Hash128> filter) {
       this.leaf = leaf;
       this.live = leaf.reader().getLiveDocs();
-      this.keys = new SegmentKeys(leaf);
+      this.keys = new SegmentKeyReader(leaf);
       this.filter = filter;
     }
 

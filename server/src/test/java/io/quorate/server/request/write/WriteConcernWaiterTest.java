@@ -67,7 +67,7 @@ class WriteConcernWaiterTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplies(FakeGroup.GROUP, "n1"),
+          new WriteReplyBuilder(FakeGroup.GROUP, "n1"),
           () -> CompletableFuture.completedFuture(null));
 
   @Test

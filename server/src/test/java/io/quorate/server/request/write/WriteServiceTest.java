@@ -65,7 +65,7 @@ class WriteServiceTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplies(group.groupId(), "a"),
+          new WriteReplyBuilder(group.groupId(), "a"),
           () -> memberVersions.get());
 
   @BeforeEach

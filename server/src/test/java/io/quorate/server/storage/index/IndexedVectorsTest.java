@@ -280,7 +280,7 @@ class IndexedVectorsTest {
     return sum;
   }
 
-  private static List<UnreachableVectors.EntryPoint> unreachable(VectorIndex index, StateView view)
+  private static List<UnreachableVectorFinder.EntryPoint> unreachable(VectorIndex index, StateView view)
       throws IOException {
     var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
     snapshot.reader().decRef();

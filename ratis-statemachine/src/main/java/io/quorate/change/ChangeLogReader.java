@@ -1,0 +1,138 @@
+package io.quorate.change;
+
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.quorate.command.Bytes;
+import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.MetadataValueOrder;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.internal.v1.ChangeSummaries;
+import io.quorate.proto.internal.v1.ChangeSummary;
+import io.quorate.proto.internal.v1.Changes;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.CorruptStateException;
+import io.quorate.store.Keyspace;
+import io.quorate.store.StateReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Reads records from the change log. */
+public final class ChangeLogReader {
+  private static final long SUMMARY_BYTES = 1 << 20;
+
+  private ChangeLogReader() {}
+
+  /**
+   * Returns the records starting at {@code counter}, in order, or an empty list if there are none
+   * yet. If the first record returned has a higher counter than requested, the records in between
+   * were trimmed, possibly after the snapshot was taken.
+   *
+   * @param byteBudget a soft size limit; reading stops after the record that reaches it
+   */
+  public static List<ChangeRecord> from(
+      StateReader state, long counter, int limit, long byteBudget) {
+    return read(state, counter, limit, byteBudget, Changes.parser(), Changes::getChangesList);
+  }
+
+  /**
+   * Reads change log records like {@link #from}, but decodes only the fields that search indexes
+   * need, which are those of {@link ChangeSummary}.
+   */
+  public static List<ChangeRecord> summaries(StateReader state, long counter, int limit) {
+    return read(
+        state,
+        counter,
+        limit,
+        SUMMARY_BYTES,
+        DiscardUnknownFieldsParser.wrap(ChangeSummaries.parser()),
+        summaries -> summaries.getChangesList().stream().map(ChangeLogReader::expand).toList());
+  }
+
+  private static Change expand(ChangeSummary summary) {
+    if (!summary.hasDocument()) {
+      return Change.getDefaultInstance();
+    }
+    var document = summary.getDocument();
+    var change = Change.newBuilder();
+    change
+        .getDocumentBuilder()
+        .setCollection(document.getCollection())
+        .setFormerVector(document.getFormerVector())
+        .setVector(document.getVector())
+        .getDocumentBuilder()
+        .setId(document.getDocument().getId());
+    return change.build();
+  }
+
+  private static <T> List<ChangeRecord> read(
+      StateReader state,
+      long counter,
+      int limit,
+      long byteBudget,
+      Parser<T> parser,
+      Function<T, List<Change>> unpack) {
+    var records = new ArrayList<ChangeRecord>();
+    long[] remainingBytes = {byteBudget};
+    // Start no earlier than the oldest retained change, because trimmed changes may still be on
+    // disk and need not be scanned.
+    long start = Math.max(counter, ChangeLog.load(state).first());
+    if (limit > 0) {
+      // The changes of one Raft entry are stored together, keyed by the sequence number of the
+      // last change. The first key at or after `start` therefore holds the change numbered
+      // `start`.
+      state.scan(
+          ColumnFamily.CHANGE,
+          Keyspace.change(start),
+          Bytes.EMPTY,
+          (key, value) -> {
+            state.reserveTransient(value.size());
+            List<Change> changes = parse(key, value.bytes(), parser, unpack);
+            long first = Keyspace.changeCounter(key) - changes.size() + 1;
+            if (!records.isEmpty() && first > records.getLast().counter() + 1) {
+              // A gap in the sequence numbers means that SST files with expired changes were
+              // deleted during the scan. Discard the records before the gap, so that the result is
+              // contiguous.
+              records.clear();
+              remainingBytes[0] = byteBudget;
+            }
+            for (int i = (int) Math.max(0, start - first); i < changes.size(); i++) {
+              records.add(new ChangeRecord(first + i, changes.get(i)));
+              remainingBytes[0] -= heapBytes(changes.get(i));
+              if (records.size() >= limit || remainingBytes[0] <= 0) {
+                return false;
+              }
+            }
+            return true;
+          });
+    }
+    return records;
+  }
+
+  private static long heapBytes(Change change) {
+    long values = MetadataValueOrder.count(change.getDocument().getDocument().getMetadata());
+    return change.getSerializedSize() + values * DecodedSizeEstimator.OBJECT_BYTES;
+  }
+
+  private static <T> List<Change> parse(
+      Bytes key, Bytes stored, Parser<T> parser, Function<T, List<Change>> unpack) {
+    try {
+      return isSingle(stored)
+          ? List.of(Change.parseFrom(stored.array()))
+          : unpack.apply(parser.parseFrom(stored.array()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptStateException(
+          "change " + Keyspace.changeCounter(key) + " cannot be read: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Returns whether a stored value is a single change (disk format 1) rather than a list of
+   * changes. A single change always starts with its log index field, because protobuf omits only
+   * fields that are 0.
+   */
+  private static boolean isSingle(Bytes stored) {
+    return !stored.isEmpty() && stored.array()[0] == Change.INDEX_FIELD_NUMBER << 3;
+  }
+}

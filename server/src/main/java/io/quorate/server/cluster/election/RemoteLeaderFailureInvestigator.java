@@ -1,0 +1,120 @@
+package io.quorate.server.cluster.election;
+
+import io.quorate.proto.internal.v1.FailureReportReply;
+import io.quorate.proto.internal.v1.FailureReportRequest;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.TermLeader;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.cluster.failover.FastFailover;
+import io.quorate.server.cluster.failover.ProbeResult;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.transport.peer.PeerTransport;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+
+/**
+ * Collects what this node and the other voters observe of a former leader's process, by querying
+ * the voters over the peer connections.
+ */
+public record RemoteLeaderFailureInvestigator(
+    RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
+    implements LeaderFailureInvestigator {
+  private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
+
+  @Override
+  public LeaderFailureReport collect(LeaderTerm former, long term) {
+    String self = replicator.self();
+    PeerFrame query =
+        PeerFrame.newBuilder()
+            .setFailureReportRequest(
+                FailureReportRequest.newBuilder().setFormer(former.leader()).setTerm(term))
+            .build();
+    Map<String, CompletableFuture<PeerFrame>> responses = new HashMap<>();
+    replicator
+        .membership()
+        .allVoters()
+        .filter(voter -> !voter.equals(self))
+        .forEach(
+            voter ->
+                responses.put(
+                    voter, transport.request(voter, query, Deadline.after(QUERY_TIMEOUT))));
+    Map<String, ProbeResult> probes = new HashMap<>();
+    if (!former.leader().isEmpty() && !former.leader().equals(self)) {
+      addProbe(probes, self, failover.processState(former.leader()));
+    }
+    int votes = 1;
+    for (var answer : responses.entrySet()) {
+      FailureReportReply response = responseOrDefault(answer.getValue());
+      votes += response.getVoted() ? 1 : 0;
+      response
+          .getTermLeadersList()
+          .forEach(
+              termLeader ->
+                  replicator
+                      .elections()
+                      .history()
+                      .onLeaderReported(
+                          new LeaderTerm(termLeader.getTerm(), termLeader.getNodeId())));
+      if (!answer.getKey().equals(former.leader())) {
+        addProbe(probes, answer.getKey(), ProbeResult.of(response.getProbeResult()));
+      }
+    }
+    failover
+        .exitObservers(former.leader(), former.term())
+        .forEach(observer -> probes.put(observer, ProbeResult.GONE));
+    return new LeaderFailureReport(probes, votes);
+  }
+
+  private static void addProbe(
+      Map<String, ProbeResult> probes, String observer, ProbeResult probe) {
+    if (probe != ProbeResult.UNKNOWN) {
+      probes.put(observer, probe);
+    }
+  }
+
+  private static FailureReportReply responseOrDefault(CompletableFuture<PeerFrame> answer) {
+    try {
+      return answer.join().getFailureReport();
+    } catch (CompletionException | CancellationException e) {
+      return FailureReportReply.getDefaultInstance();
+    }
+  }
+
+  /**
+   * Responds to a new leader that is investigating why its predecessor failed. The response
+   * contains this node's vote, the result of probing the former leader's process, and the leaders
+   * of earlier terms that this node knows of.
+   */
+  public CompletableFuture<FailureReportReply> handleQuery(
+      String requester, FailureReportRequest query) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          boolean voted =
+              replicator
+                  .elections()
+                  .votedFor(query.getTerm())
+                  .filter(requester::equals)
+                  .isPresent();
+          String former = query.getFormer();
+          ProbeResult probe =
+              former.isEmpty() || former.equals(replicator.self())
+                  ? ProbeResult.UNKNOWN
+                  : failover.processState(former);
+          FailureReportReply.Builder answer =
+              FailureReportReply.newBuilder().setVoted(voted).setProbeResult(probe.wireName());
+          for (LeaderTerm termLeader :
+              replicator.elections().history().between(0, query.getTerm())) {
+            answer.addTermLeaders(
+                TermLeader.newBuilder().setTerm(termLeader.term()).setNodeId(termLeader.leader()));
+          }
+          return answer.build();
+        },
+        executor);
+  }
+}

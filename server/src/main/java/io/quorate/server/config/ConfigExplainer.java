@@ -1,0 +1,98 @@
+package io.quorate.server.config;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@code quorate config explain}, which shows the effective settings, the source of each
+ * value and their combined effect.
+ */
+public final class ConfigExplainer {
+  /**
+   * The write rate (1 MiB per second) that is assumed by default when estimating how long a node
+   * can be offline and still catch up from the log.
+   */
+  public static final long ASSUMED_WRITE_BYTES_PER_SECOND = 1 << 20;
+
+  private ConfigExplainer() {}
+
+  /**
+   * Returns the text report for this process's environment and the default write rate. Throws
+   * {@link ConfigException} if the configuration is invalid.
+   */
+  public static String explain(@Nullable Path file, Map<String, String> overrides) {
+    return explain(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
+  }
+
+  /**
+   * Returns the JSON report for this process's environment and the default write rate. Throws
+   * {@link ConfigException} if the configuration is invalid.
+   */
+  public static String explainJson(@Nullable Path file, Map<String, String> overrides) {
+    return explainJson(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
+  }
+
+  /** Returns a human-readable table of all settings, followed by an analysis of their effect. */
+  public static String explain(
+      @Nullable Path file,
+      Map<String, String> environment,
+      Map<String, String> overrides,
+      long writeBytesPerSecond) {
+    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ResolvedSettings settings = SettingResolver.resolve(sources);
+    int keyWidth = SettingCatalog.ALL.stream().mapToInt(key -> key.name().length()).max().orElse(0);
+    int valueWidth =
+        SettingCatalog.ALL.stream()
+            .mapToInt(key -> settings.print(key).length())
+            .filter(width -> width <= 40)
+            .max()
+            .orElse(0);
+    StringBuilder text = new StringBuilder();
+    row(text, keyWidth, valueWidth, "KEY", "VALUE", "SOURCE");
+    for (Setting<?> key : SettingCatalog.ALL) {
+      row(text, keyWidth, valueWidth, key.name(), settings.print(key), settings.source(key).text());
+    }
+    settings.warnings().forEach(warning -> text.append('\n').append(warning));
+    return text.append(settings.warnings().isEmpty() ? "\n" : "\n\n")
+        .append(new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).text())
+        .toString();
+  }
+
+  /**
+   * Returns the report as a JSON document of the form {@code
+   * {"settings":[{"key","value","source","environment","meaning"}],"obsolete":[…],"meaning":{…}}}.
+   */
+  public static String explainJson(
+      @Nullable Path file,
+      Map<String, String> environment,
+      Map<String, String> overrides,
+      long writeBytesPerSecond) {
+    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ResolvedSettings settings = SettingResolver.resolve(sources);
+    ObjectNode document = JsonNodeFactory.instance.objectNode();
+    ArrayNode rows = document.putArray("settings");
+    for (Setting<?> key : SettingCatalog.ALL) {
+      rows.addObject()
+          .put("key", key.name())
+          .put("value", settings.print(key))
+          .put("source", settings.source(key).text())
+          .put("environment", key.environmentName())
+          .put("meaning", key.description());
+    }
+    settings.warnings().forEach(document.putArray("obsolete")::add);
+    document.set(
+        "meaning",
+        new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).json());
+    return document.toString();
+  }
+
+  private static void row(
+      StringBuilder text, int keyWidth, int valueWidth, String key, String value, String source) {
+    text.append(("%-" + keyWidth + "s  %-" + valueWidth + "s  %s").formatted(key, value, source))
+        .append('\n');
+  }
+}

@@ -1,0 +1,57 @@
+package io.quorate.server.request.read;
+
+import com.google.protobuf.ByteString;
+import io.quorate.engine.StateView;
+import io.quorate.proto.v1.ConsistencyToken;
+import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.GroupIdCodec;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.Leadership;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the response header of a read, which reports the serving node, its log position and the
+ * staleness bound.
+ */
+final class ResponseHeaderBuilder {
+  private record Group(String id, ByteString bytes) {}
+
+  private final Consensus consensus;
+  private final String nodeName;
+  private volatile @Nullable Group group;
+
+  ResponseHeaderBuilder(Consensus consensus, String nodeName) {
+    this.consensus = consensus;
+    this.nodeName = nodeName;
+  }
+
+  ResponseHeader of(StateView view, ReadCondition condition, long stalenessMs) {
+    Leadership leadership = consensus.leadership();
+    return ResponseHeader.newBuilder()
+        .setNode(nodeName)
+        .setRole(leadership.role().label())
+        .setEpoch(view.epoch())
+        .setTerm(leadership.term())
+        .setAppliedIndex(Math.max(0, view.applied().index()))
+        .setReadIndex(Math.max(0, condition.index()))
+        .setMethod(condition.method())
+        .setStalenessMs(stalenessMs)
+        .setToken(
+            ConsistencyToken.newBuilder()
+                .setGroup(groupBytes())
+                .setEpoch(view.epoch())
+                .setTerm(view.applied().term())
+                .setIndex(Math.max(0, view.applied().index())))
+        .build();
+  }
+
+  private ByteString groupBytes() {
+    String id = consensus.groupId();
+    Group cached = group;
+    if (cached == null || !cached.id.equals(id)) {
+      cached = new Group(id, GroupIdCodec.bytes(id));
+      group = cached;
+    }
+    return cached.bytes;
+  }
+}
