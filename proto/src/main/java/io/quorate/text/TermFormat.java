@@ -23,8 +23,8 @@ public final class TermFormat {
   private TermFormat() {}
 
   /**
-   * Formats a Raft term for display: {@code "term 3"} in the first epoch (the tenure of a
-   * primary), and {@code "epoch 2, term 1"} in later ones.
+   * Formats a Raft term for display: {@code "term 3"} in the first epoch (the tenure of a primary),
+   * and {@code "epoch 2, term 1"} in later ones.
    */
   public static String format(long rawTerm) {
     return rawTerm < PER_EPOCH

@@ -73,17 +73,24 @@ public final class ChangeLog {
 
   /** The sequence number of the oldest change that is still retained. */
   private long first = 1;
+
   /** The sequence number that the next change will get. */
   private long next = 1;
+
   /** The total size of the retained changes, in bytes. */
   private long bytes;
+
   /** The sequence number of the first change in the segment that is being appended to. */
   private long openFirst = 1;
+
   private long openBytes;
+
   /** The cluster time of the first change in the segment that is being appended to. */
   private long openFirstMs;
+
   /** The cluster time of the last change in the segment that is being appended to. */
   private long openLastMs;
+
   private final Deque<Segment> segments = new ArrayDeque<>();
 
   /** The changes made so far by the operation that is being applied. */

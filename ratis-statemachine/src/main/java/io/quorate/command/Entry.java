@@ -31,8 +31,8 @@ public record Entry(
   public static final int RESULTS_PER_ENTRY = 2;
 
   /**
-   * The first log entry format version in which the command that opens a client session may
-   * specify the session ID.
+   * The first log entry format version in which the command that opens a client session may specify
+   * the session ID.
    */
   public static final int EXPLICIT_SESSION_IDS = 3;
 
@@ -64,8 +64,8 @@ public record Entry(
   public static final int FLEXIBLE_BATCHES = 7;
 
   /**
-   * The first log entry format version in which the change log also records attempts to delete
-   * keys and documents that do not exist.
+   * The first log entry format version in which the change log also records attempts to delete keys
+   * and documents that do not exist.
    */
   public static final int DELETE_TARGETS = 7;
 

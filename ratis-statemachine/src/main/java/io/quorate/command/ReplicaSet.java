@@ -51,8 +51,7 @@ public record ReplicaSet(
   }
 
   /**
-   * Creates a set of in-sync replicas for a cluster whose primary is appointed rather than
-   * elected.
+   * Creates a set of in-sync replicas for a cluster whose primary is appointed rather than elected.
    */
   public ReplicaSet(
       String primary,

@@ -62,6 +62,7 @@ import org.jspecify.annotations.Nullable;
 public final class Engine implements AutoCloseable {
   private final RocksStore store;
   private final KvCache cache;
+
   /** The record hasher is not thread-safe, so only the apply thread uses this instance. */
   private final RecordHasher hasher = new RecordHasher();
 

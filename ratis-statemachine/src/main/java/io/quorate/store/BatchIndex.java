@@ -26,11 +26,15 @@ final class BatchIndex {
   static final class Slot {
     final Bytes key;
     boolean baseKnown;
+
     /** The record's hash before the current log entry, or null if the record did not exist. */
     @Nullable Hash128 base;
+
     boolean written;
+
     /** The hash of the new record, or null if it has not been computed yet. */
     @Nullable Bytes value;
+
     @Nullable Hash128 hash;
 
     private Slot(Bytes key) {

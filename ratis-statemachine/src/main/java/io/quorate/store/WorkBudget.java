@@ -74,8 +74,7 @@ public final class WorkBudget {
   }
 
   /**
-   * Counts the write or deletion of one record of the given size toward the log entry's work
-   * limit.
+   * Counts the write or deletion of one record of the given size toward the log entry's work limit.
    */
   public void write(long bytes) {
     recordsWritten++;

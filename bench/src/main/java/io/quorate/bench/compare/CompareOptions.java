@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.PairedBenchmark;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -58,11 +58,7 @@ record CompareOptions(
       throw new IllegalArgumentException("specify a commit to compare with, such as HEAD~1");
     }
     return new CompareOptions(
-        commit,
-        rows,
-        new PairedBenchmark.Durations(rounds, seconds, warmUp),
-        threshold,
-        json);
+        commit, rows, new PairedBenchmark.Durations(rounds, seconds, warmUp), threshold, json);
   }
 
   /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */

@@ -1,8 +1,8 @@
 package io.quorate.bench.compare;
 
-import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.CaseMeasurement;
 import io.quorate.bench.measurement.MachineInfo;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.json.Json;
 import io.quorate.store.DurableFiles;

@@ -7,8 +7,7 @@ import java.util.List;
 /** The result of comparing HEAD with the baseline commit on one benchmark case. */
 sealed interface RegressionVerdict {
   /**
-   * HEAD is not worse than the baseline commit by more than the regression threshold on any
-   * metric.
+   * HEAD is not worse than the baseline commit by more than the regression threshold on any metric.
    */
   record Passed() implements RegressionVerdict {}
 

@@ -37,8 +37,7 @@ public final class PairedBenchmark {
   public record Durations(int rounds, int seconds, int warmUp) {}
 
   /** Creates a runner for two stores that were started with {@link #start}. */
-  public PairedBenchmark(
-      BenchmarkedStore first, BenchmarkedStore second, Durations durations) {
+  public PairedBenchmark(BenchmarkedStore first, BenchmarkedStore second, Durations durations) {
     this(first, second, durations, EnumSet.noneOf(OperationKind.class));
   }
 

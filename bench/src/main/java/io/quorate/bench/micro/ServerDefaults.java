@@ -5,8 +5,8 @@ import io.quorate.store.StoreOptions;
 import java.util.Map;
 
 /**
- * Provides the server's default settings to the microbenchmarks, so that they measure components
- * as configured in production.
+ * Provides the server's default settings to the microbenchmarks, so that they measure components as
+ * configured in production.
  */
 public final class ServerDefaults {
   static final NodeConfig CONFIG =

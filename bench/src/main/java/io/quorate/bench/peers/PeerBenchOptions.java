@@ -1,9 +1,9 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.JitCompilers;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.quorate.bench.peers;
 
-import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.BenchmarkedStore;
+import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
@@ -90,8 +90,8 @@ final class StoreComparisonRunner implements AutoCloseable {
         .toList();
   }
 
-  private StoreComparisonResult compare(
-      PairedBenchmark runner, Peer peer, BenchmarkCase row) throws InterruptedException {
+  private StoreComparisonResult compare(PairedBenchmark runner, Peer peer, BenchmarkCase row)
+      throws InterruptedException {
     var meaning = peer.meaning(row);
     if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
     var term = quorate.term();

@@ -124,7 +124,9 @@ public final class VectorSearchBench {
       for (var i = 0; i < stores.size(); i++) {
         var store = stores.get(i);
         var time = round == 0 ? options.warmUp : options.round;
-        var rate = ThroughputMeasurement.of(store, time, () -> operation.run(store, next.incrementAndGet()));
+        var rate =
+            ThroughputMeasurement.of(
+                store, time, () -> operation.run(store, next.incrementAndGet()));
         if (round > 0) {
           results.get(i).add(rate);
         }
@@ -145,7 +147,8 @@ public final class VectorSearchBench {
     targetsMet &= ratio >= target;
   }
 
-  private static double median(List<ThroughputMeasurement> rounds, ToDoubleFunction<ThroughputMeasurement> metric) {
+  private static double median(
+      List<ThroughputMeasurement> rounds, ToDoubleFunction<ThroughputMeasurement> metric) {
     return rounds.stream().mapToDouble(metric).sorted().toArray()[rounds.size() / 2];
   }
 }

@@ -33,7 +33,8 @@ final class WriteLatencyCheck {
 
   /** Measures the baseline latency on an idle cluster. Must be called first. */
   void measureBaseline() throws Exception {
-    var _ = ThroughputMeasurement.of(quorate, options.warmUp, () -> quorate.put("warm", new byte[100]));
+    var _ =
+        ThroughputMeasurement.of(quorate, options.warmUp, () -> quorate.put("warm", new byte[100]));
     baselineP99 = p99Millis(() -> Thread.sleep(duration));
   }
 
@@ -50,7 +51,8 @@ final class WriteLatencyCheck {
    * #MAX_SLOWDOWN} times the baseline. The baseline is measured while the same number of callers
    * put plain values as large as the vectors.
    */
-  boolean meetsTargetDuringInserts(ThroughputMeasurement.Task insert, VectorDataSet corpus) throws Exception {
+  boolean meetsTargetDuringInserts(ThroughputMeasurement.Task insert, VectorDataSet corpus)
+      throws Exception {
     var value = new byte[Float.BYTES * corpus.dimension()];
     ThreadLocalRandom.current().nextBytes(value);
     ThroughputMeasurement.Task put =

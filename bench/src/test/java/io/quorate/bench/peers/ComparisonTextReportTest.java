@@ -88,11 +88,7 @@ class ComparisonTextReportTest {
   }
 
   private static String line(StoreComparisonResult result) {
-    return ComparisonTextReport.of(List.of(result))
-        .lines()
-        .skip(1)
-        .findFirst()
-        .orElseThrow();
+    return ComparisonTextReport.of(List.of(result)).lines().skip(1).findFirst().orElseThrow();
   }
 
   private static List<BenchmarkRoundResult> rounds(double... rates) {

@@ -11,10 +11,12 @@ import java.util.SplittableRandom;
 final class SimulatedOperatorActions {
   private static final List<SimulatedOperatorAction> ALL =
       List.of(
-          new SimulatedOperatorAction("wipe-and-bootstrap", SimulatedOperatorActions::wipeAndBootstrap),
+          new SimulatedOperatorAction(
+              "wipe-and-bootstrap", SimulatedOperatorActions::wipeAndBootstrap),
           new SimulatedOperatorAction(
               "foreign-directory", (installation, _) -> foreignDirectory(installation)),
-          new SimulatedOperatorAction("swapped-directories", SimulatedOperatorActions::swappedDirectories),
+          new SimulatedOperatorAction(
+              "swapped-directories", SimulatedOperatorActions::swappedDirectories),
           new SimulatedOperatorAction("another-address", SimulatedOperatorActions::anotherAddress),
           new SimulatedOperatorAction("all-addresses", SimulatedOperatorActions::allAddresses),
           new SimulatedOperatorAction(
@@ -22,9 +24,11 @@ final class SimulatedOperatorActions {
           new SimulatedOperatorAction("same-name-twice", SimulatedOperatorActions::sameNameTwice),
           new SimulatedOperatorAction("no-members", SimulatedOperatorActions::noMembers),
           new SimulatedOperatorAction("wrong-settings", SimulatedOperatorActions::wrongSettings),
-          new SimulatedOperatorAction("newcomer-misled", SimulatedOperatorActions::misconfiguredNewNode),
+          new SimulatedOperatorAction(
+              "newcomer-misled", SimulatedOperatorActions::misconfiguredNewNode),
           new SimulatedOperatorAction("empty-arguments", SimulatedOperatorActions::emptyArguments),
-          new SimulatedOperatorAction("mistyped-host", (installation, _) -> mistypedHost(installation)),
+          new SimulatedOperatorAction(
+              "mistyped-host", (installation, _) -> mistypedHost(installation)),
           new SimulatedOperatorAction("empty-disk", SimulatedOperatorActions::emptyDisk),
           new SimulatedOperatorAction("kill-all", SimulatedOperatorActions::killAll));
 

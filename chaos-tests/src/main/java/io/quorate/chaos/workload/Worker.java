@@ -1,8 +1,8 @@
 package io.quorate.chaos.workload;
 
 /**
- * One client of a test {@link Workload}. A worker runs on its own thread and performs one
- * operation at a time.
+ * One client of a test {@link Workload}. A worker runs on its own thread and performs one operation
+ * at a time.
  */
 @FunctionalInterface
 public interface Worker {

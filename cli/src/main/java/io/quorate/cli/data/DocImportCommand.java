@@ -114,7 +114,8 @@ final class DocImportCommand extends ClientCommand {
     long withoutVector;
     try (var source = open(client.collection(collection).withTimeout(timeout));
         var progress =
-            new ProgressLine(terminal(), count -> "imported " + PluralFormatter.of(count, "document"))) {
+            new ProgressLine(
+                terminal(), count -> "imported " + PluralFormatter.of(count, "document"))) {
       send(source, target, progress);
       withoutVector = source.withoutVector();
     }

@@ -61,7 +61,8 @@ final class KvExportCommand extends ClientCommand {
     var count = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
-        var progress = new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
+        var progress =
+            new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
       for (var kv : cursor) {
         out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);

@@ -132,7 +132,10 @@ final class KvVerifyCommand extends ClientCommand {
         .line(
             ok
                 ? "%s, byte for byte the same on %s, in %.1f s"
-                    .formatted(PluralFormatter.of(keys, "key"), PluralFormatter.of(nodes.size(), "node"), seconds)
+                    .formatted(
+                        PluralFormatter.of(keys, "key"),
+                        PluralFormatter.of(nodes.size(), "node"),
+                        seconds)
                 : "verification failed: some keys are missing or different");
   }
 }

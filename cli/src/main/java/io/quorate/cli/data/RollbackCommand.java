@@ -4,8 +4,8 @@ import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
 /**
- * Groups the {@code quorate rollback} subcommands, which inspect and replay writes that were
- * rolled back in a failover.
+ * Groups the {@code quorate rollback} subcommands, which inspect and replay writes that were rolled
+ * back in a failover.
  */
 @Command(
     name = "rollback",

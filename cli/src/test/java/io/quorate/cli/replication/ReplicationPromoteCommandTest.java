@@ -76,8 +76,7 @@ class ReplicationPromoteCommandTest {
       }
       assertUnchanged(1, List.of(outsider));
       assertExit(ExitCode.REFUSED, "n1 is already the primary", promote(n2, "n1"));
-      if (Files.getFileStore(directory).getUsableSpace()
-          < 1L << 40) {
+      if (Files.getFileStore(directory).getUsableSpace() < 1L << 40) {
         // The minimum free space can be set to at most 1 TiB, so a disk with more free space
         // cannot be made to appear full.
         assertExit(

@@ -42,8 +42,7 @@ final class ClientContext {
   final AtomicInteger openScans = new AtomicInteger();
 
   /**
-   * The background lease renewers that are still running, so that closing the client can stop
-   * them.
+   * The background lease renewers that are still running, so that closing the client can stop them.
    */
   final Set<LeaseRenewer> renewers = ConcurrentHashMap.newKeySet();
 

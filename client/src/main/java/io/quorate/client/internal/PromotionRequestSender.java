@@ -19,7 +19,9 @@ import java.util.Optional;
  * without a leader does not serve them, and other members may close them during the promotion.
  */
 record PromotionRequestSender(
-    UnaryRpcClient unary, Duration timeout, MethodDescriptor<PromotionRequest, PromotionReply> method) {
+    UnaryRpcClient unary,
+    Duration timeout,
+    MethodDescriptor<PromotionRequest, PromotionReply> method) {
   /**
    * The connect timeout for the first pass over the nodes. It is short because the first address
    * may belong to the failed primary.

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Provides remote access to the files in which a node has saved one set of rolled-back writes. */
-record RemoteRollbackFiles(UnaryRpcClient unary, String address, Rollback rollback, Duration timeout) {
+record RemoteRollbackFiles(
+    UnaryRpcClient unary, String address, Rollback rollback, Duration timeout) {
   static List<Rollback> list(UnaryRpcClient unary, String address, Duration timeout) {
     var all = RollbackRequest.getDefaultInstance();
     return unary

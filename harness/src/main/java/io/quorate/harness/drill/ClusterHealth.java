@@ -73,8 +73,8 @@ final class ClusterHealth {
   }
 
   /**
-   * Returns the reason why stopping the node now would make the cluster unavailable, or empty if
-   * it can be stopped safely.
+   * Returns the reason why stopping the node now would make the cluster unavailable, or empty if it
+   * can be stopped safely.
    */
   private Optional<String> unsafeReason(String node) {
     try {

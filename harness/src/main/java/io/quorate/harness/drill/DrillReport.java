@@ -39,8 +39,8 @@ public record DrillReport(
   }
 
   /**
-   * Returns the leader election that caused the longest unavailability during the drill. The
-   * report shows the timings of this election only.
+   * Returns the leader election that caused the longest unavailability during the drill. The report
+   * shows the timings of this election only.
    */
   Optional<Election> election() {
     return elections.stream()

@@ -20,8 +20,10 @@ final class TimelineChart {
   private static final int HEIGHT = 300;
   private static final int ROWS = 4;
   private static final int ROW_HEIGHT = 18;
+
   /** The number of powers of ten that the latency axis covers, from 1 ms to about 30 s. */
   private static final double MAX_DECADES = 4.5;
+
   private static final long BEFORE_NANOS = 1_000_000_000L;
   private static final int SHADED_TIMES_P50 = 5;
   private static final int SHADED_FROM_MS = 30;

@@ -194,8 +194,7 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   /**
-   * If a backup is due, creates one and then deletes the expired backups. Returns false on
-   * failure.
+   * If a backup is due, creates one and then deletes the expired backups. Returns false on failure.
    */
   boolean poll() throws InterruptedException {
     try {

@@ -53,8 +53,7 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
   }
 
   /**
-   * Returns whether the given log entry is part of the log history that produced the backup's
-   * data.
+   * Returns whether the given log entry is part of the log history that produced the backup's data.
    */
   public boolean contains(String groupId, long term, long index) {
     return segments.stream()

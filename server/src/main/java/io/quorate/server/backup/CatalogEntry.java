@@ -108,9 +108,7 @@ public record CatalogEntry(
         target.equals(groupId) ? timeline : new BackupTimeline(timeline.segments(), newSequence));
   }
 
-  /**
-   * Returns the time at which this backup or restore was created, parsed from {@link #created}.
-   */
+  /** Returns the time at which this backup or restore was created, parsed from {@link #created}. */
   public Instant time() {
     return Instant.parse(created);
   }

@@ -62,8 +62,7 @@ final class S3Clients {
   private final Map<String, String> profile;
 
   /**
-   * The value of an AWS setting, and the environment variable or profile property that supplied
-   * it.
+   * The value of an AWS setting, and the environment variable or profile property that supplied it.
    */
   private record Setting(String source, String value) {}
 

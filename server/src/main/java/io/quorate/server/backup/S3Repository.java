@@ -56,8 +56,8 @@ final class S3Repository implements Repository {
   private final ScratchDirectory scratch = new ScratchDirectory();
 
   /**
-   * The lock that keeps backups and prunes from overlapping, or null if this instance does not
-   * hold it.
+   * The lock that keeps backups and prunes from overlapping, or null if this instance does not hold
+   * it.
    */
   private volatile @Nullable RepositoryLock heldLock;
 

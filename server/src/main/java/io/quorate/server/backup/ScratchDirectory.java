@@ -36,8 +36,8 @@ final class ScratchDirectory implements Closeable {
   private final Path parent;
 
   /**
-   * The temporary directory, and the lock file that keeps other processes from deleting it while
-   * it is in use.
+   * The temporary directory, and the lock file that keeps other processes from deleting it while it
+   * is in use.
    */
   private record Open(Path root, FileChannel lock) {}
 

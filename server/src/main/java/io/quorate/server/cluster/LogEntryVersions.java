@@ -22,7 +22,7 @@ public final class LogEntryVersions {
    * version is 1.
    *
    * @param applied supplies the highest version among the entries that this node has applied, or 1
-   * if it has applied none
+   *     if it has applied none
    */
   public LogEntryVersions(IntSupplier applied) {
     this.applied = applied;

@@ -16,8 +16,7 @@ public final class NodeThreads {
   private NodeThreads() {}
 
   /**
-   * Returns a builder of daemon platform threads whose fatal errors halt the calling thread's
-   * node.
+   * Returns a builder of daemon platform threads whose fatal errors halt the calling thread's node.
    */
   public static Thread.Builder platform() {
     return owned(Thread.ofPlatform().daemon());

@@ -14,8 +14,6 @@ public enum Preset {
    * milliseconds.
    */
   WAN,
-  /**
-   * The defaults for test machines with a few slow, shared CPUs: long timeouts and small files.
-   */
+  /** The defaults for test machines with a few slow, shared CPUs: long timeouts and small files. */
   CI
 }

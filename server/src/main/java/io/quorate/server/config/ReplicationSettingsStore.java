@@ -38,7 +38,7 @@ public final class ReplicationSettingsStore {
    *
    * @param config the configuration that the node is running with
    * @param currentRole the supplier of the node's actual role, which is empty if the node has not
-   * joined a cluster
+   *     joined a cluster
    */
   public ReplicationSettingsStore(
       NodeConfig config, Supplier<Optional<ReplicationRole>> currentRole) {

@@ -32,8 +32,8 @@ final class SettingTypes {
               text -> text.isEmpty() || text.matches("[!-~]{16,512}"));
 
   /**
-   * The type of settings that hold a single line of text. An empty string means that the setting
-   * is unset.
+   * The type of settings that hold a single line of text. An empty string means that the setting is
+   * unset.
    */
   static final SettingType<String> LINE =
       new SettingType<>("", Function.identity(), Function.identity())

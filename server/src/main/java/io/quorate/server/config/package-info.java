@@ -8,8 +8,8 @@
  * <p>Each setting has one key, such as {@code node.data_dir}, for the file and {@code --set}. The
  * name of its environment variable, {@code QUORATE_NODE_DATA_DIR}, is derived from the key. {@link
  * io.quorate.server.config.CompatibilityAliases} adds the names used in other products' guides.
- * {@link io.quorate.server.config.ConfigExplainer} reports the source of each value and the combined
- * effect of the settings.
+ * {@link io.quorate.server.config.ConfigExplainer} reports the source of each value and the
+ * combined effect of the settings.
  */
 @NullMarked
 package io.quorate.server.config;

@@ -49,8 +49,8 @@ final class ResyncTask implements AutoCloseable {
   private volatile ResyncReply state = ResyncReply.getDefaultInstance();
 
   /**
-   * The time of the last request to resync (replace) this node's data, including requests that
-   * only ask for progress.
+   * The time of the last request to resync (replace) this node's data, including requests that only
+   * ask for progress.
    */
   private volatile long lastRequestNanos;
 
@@ -65,8 +65,7 @@ final class ResyncTask implements AutoCloseable {
   private @Nullable Thread thread;
 
   /**
-   * Creates the task that replaces this node's data on request. It is idle until the first
-   * request.
+   * Creates the task that replaces this node's data on request. It is idle until the first request.
    *
    * @param group supplies this node's open Raft group, if any
    */

@@ -318,8 +318,8 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether the ID identifies this epoch (the tenure of a primary) or an earlier epoch
-   * that it descends from.
+   * Returns whether the ID identifies this epoch (the tenure of a primary) or an earlier epoch that
+   * it descends from.
    */
   public boolean includes(String epochId) {
     return id.equals(epochId) || minEndSince(epochId).isPresent();

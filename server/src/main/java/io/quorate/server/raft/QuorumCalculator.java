@@ -210,8 +210,7 @@ public final class QuorumCalculator {
     NodeNumbers(List<ReplicaSet> sets) {
       // Reject an empty list, because any set of members would then count as a quorum.
       if (sets.isEmpty()) {
-        throw new IllegalArgumentException(
-            "at least one in-sync set is required");
+        throw new IllegalArgumentException("at least one in-sync set is required");
       }
       members = sets.stream().flatMap(set -> set.members().stream()).distinct().sorted().toList();
       if (members.size() >= Long.SIZE) {

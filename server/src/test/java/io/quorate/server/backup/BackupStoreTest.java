@@ -571,8 +571,7 @@ class BackupStoreTest {
     backup();
     Set<String> stored = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
     // Delete the manifest, so that the stored objects appear to belong to an unfinished backup.
-    Files.delete(
-        repositoryDir.resolve(backups.list().getFirst().name()));
+    Files.delete(repositoryDir.resolve(backups.list().getFirst().name()));
     var guarded =
         (Repository)
             Proxy.newProxyInstance(

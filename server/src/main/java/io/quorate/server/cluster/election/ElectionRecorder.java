@@ -193,7 +193,8 @@ public final class ElectionRecorder {
       ElectionHistoryCorrections.next(all, election.term())
           .filter(next -> !next.from().equals(election.to()) && next.from().equals(before))
           .ifPresent(
-              next -> tryCommit(ElectionHistoryCorrections.withPreviousLeader(next, election.to())));
+              next ->
+                  tryCommit(ElectionHistoryCorrections.withPreviousLeader(next, election.to())));
     }
   }
 

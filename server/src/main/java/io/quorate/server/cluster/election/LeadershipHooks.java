@@ -35,8 +35,8 @@ public final class LeadershipHooks implements AutoCloseable {
    */
   public sealed interface Observation {
     /**
-     * Indicates that this node is certainly not the leader, because another node is or because
-     * this node has halted.
+     * Indicates that this node is certainly not the leader, because another node is or because this
+     * node has halted.
      */
     Observation DEMOTED = new NotLeading(true);
 

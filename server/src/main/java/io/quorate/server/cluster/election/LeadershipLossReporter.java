@@ -52,7 +52,7 @@ public final class LeadershipLossReporter {
    * Creates a reporter that tells the next leader why this node lost leadership.
    *
    * @param recovered whether this node has, as far as it can tell, recovered from the stall that
-   * cost it leadership
+   *     cost it leadership
    */
   public LeadershipLossReporter(
       Replicator replicator,

@@ -49,8 +49,8 @@ public final class LeadershipTransferTargets {
   }
 
   /**
-   * The voters that could take over leadership, best first, and the reason why each remaining
-   * voter could not.
+   * The voters that could take over leadership, best first, and the reason why each remaining voter
+   * could not.
    */
   public record Candidates(List<PeerAddress> eligible, List<String> rejectionReasons) {
     public Candidates {

@@ -157,8 +157,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   /**
-   * Checks whether a disconnected peer is still running, because a broken connection does not
-   * prove that its process has exited.
+   * Checks whether a disconnected peer is still running, because a broken connection does not prove
+   * that its process has exited.
    */
   @Override
   public void onPeerDown(String peer) {

@@ -35,8 +35,7 @@ final class LogFormatNegotiator {
   }
 
   /**
-   * Returns the log entry format version that is in use, which every member must therefore
-   * support.
+   * Returns the log entry format version that is in use, which every member must therefore support.
    */
   int requiredVersion() {
     return versions.usable();
@@ -52,9 +51,8 @@ final class LogFormatNegotiator {
   }
 
   /**
-   * Asks the members which log entry format versions they support, and updates the version that
-   * the leader may write. Called periodically on the leader. Blocks for up to one second per
-   * member.
+   * Asks the members which log entry format versions they support, and updates the version that the
+   * leader may write. Called periodically on the leader. Blocks for up to one second per member.
    */
   void poll() {
     if (versions.usable() >= Entry.VERSION) {

@@ -178,9 +178,7 @@ public final class MemberRegistrar {
         .map(entry -> proposals.propose(with(entry, intended, entry.joining())));
   }
 
-  /**
-   * Throws if the member is a witness. A witness stores no data, so its role cannot be changed.
-   */
+  /** Throws if the member is a witness. A witness stores no data, so its role cannot be changed. */
   void requireNotWitness(String id) {
     if (isWitness(id)) {
       throw RequestException.refused(

@@ -39,7 +39,7 @@ public final class DiskFullPolicy {
    * writes are allowed.
    *
    * @param space supplies the free space on the local disk; members store the same data, so low
-   * space here suggests that other disks may be full
+   *     space here suggests that other disks may be full
    */
   public DiskFullPolicy(Replicator replicator, Supplier<DiskSpace> space) {
     this.replicator = replicator;

@@ -83,8 +83,8 @@ public final class Group implements AutoCloseable {
   }
 
   /**
-   * Starts the local Raft member and the background tasks. Blocks while the state machine's data
-   * is being opened.
+   * Starts the local Raft member and the background tasks. Blocks while the state machine's data is
+   * being opened.
    */
   void start() throws IOException {
     core.replicator.start();

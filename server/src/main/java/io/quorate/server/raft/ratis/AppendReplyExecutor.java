@@ -80,8 +80,8 @@ final class AppendReplyExecutor implements ClientInterceptor {
     private final Consumer<Throwable> onFailure;
 
     /**
-     * The number of gRPC callbacks that were handed to the thread pool and have not finished.
-     * While there are any, later callbacks must also use the pool to stay in order.
+     * The number of gRPC callbacks that were handed to the thread pool and have not finished. While
+     * there are any, later callbacks must also use the pool to stay in order.
      */
     private final AtomicInteger offloaded = new AtomicInteger();
 

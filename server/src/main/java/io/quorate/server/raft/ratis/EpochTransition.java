@@ -95,9 +95,7 @@ public final class EpochTransition {
     events.leadershipChanged();
     // Connect to the other members now, because this node may soon be their primary and have to
     // replicate to them.
-    group
-        .otherMemberIds()
-        .forEach(group.electionControl()::onPeerReachable);
+    group.otherMemberIds().forEach(group.electionControl()::onPeerReachable);
     boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
     events.run(() -> pending.failAll("another node is being promoted to primary"));
     return sealed;

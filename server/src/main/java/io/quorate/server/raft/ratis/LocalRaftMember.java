@@ -295,8 +295,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       join(host.close(requests.removeGroup()));
     } catch (IOException e) {
       // Ignore the failure, which is expected if the Raft member has already been stopped.
-      LOG.debug(
-          "failed to close the local Raft member: {}", e.toString());
+      LOG.debug("failed to close the local Raft member: {}", e.toString());
     }
     try {
       closeFailedStart();

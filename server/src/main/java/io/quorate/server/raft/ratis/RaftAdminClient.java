@@ -18,7 +18,8 @@ final class RaftAdminClient {
   private volatile Runnable beforeTransfer = () -> {};
   private volatile Runnable afterTransfer = () -> {};
 
-  RaftAdminClient(RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
+  RaftAdminClient(
+      RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
     this.server = server;
     this.requests = requests;
     this.failures = failures;

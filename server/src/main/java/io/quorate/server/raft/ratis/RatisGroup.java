@@ -361,8 +361,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Returns the operations with which {@link RaftMemberSupervisor} inspects, stops and restarts
-   * the local Raft member.
+   * Returns the operations with which {@link RaftMemberSupervisor} inspects, stops and restarts the
+   * local Raft member.
    */
   RaftMemberLifecycle division() {
     return division;

@@ -178,8 +178,7 @@ public final class ScrubCoordinator implements AutoCloseable {
               }
             })
         // Fall back to the raw key if the storage engine is closed because this node has halted.
-        .orElseGet(
-            () -> new StoredRecordIdentity(family.name(), "", key));
+        .orElseGet(() -> new StoredRecordIdentity(family.name(), "", key));
   }
 
   @Override

@@ -256,8 +256,7 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
     releaseSnapshots();
     // Halt if the comparison found this node's data to be wrong, unless a resync has replaced that
     // data in the meantime.
-    if (!end.getDivergent().isEmpty()
-        && generation == state.generation()) {
+    if (!end.getDivergent().isEmpty() && generation == state.generation()) {
       var _ = halt.test(end.getDivergent());
     }
     return CompareReply.newBuilder();

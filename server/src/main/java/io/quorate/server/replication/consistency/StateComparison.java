@@ -61,8 +61,8 @@ final class StateComparison {
   private static final long LISTED_BYTES = 256 << 10;
 
   /**
-   * The placeholder checksum for a record that exists on other members but is missing on the
-   * member being compared.
+   * The placeholder checksum for a record that exists on other members but is missing on the member
+   * being compared.
    */
   private static final RecordDigest ABSENT = RecordDigest.getDefaultInstance();
 
@@ -246,8 +246,8 @@ final class StateComparison {
   }
 
   /**
-   * Finds the individual records that differ between members, within a key range whose checksums
-   * do not match.
+   * Finds the individual records that differ between members, within a key range whose checksums do
+   * not match.
    */
   private void findDifferences(ColumnFamily family, ByteString from, ByteString end)
       throws InterruptedException {

@@ -31,8 +31,8 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private static final int BROADCAST_TICKS = 20;
 
   /**
-   * The minimum time for which a replica treats the replica statuses that the leader last
-   * broadcast as current.
+   * The minimum time for which a replica treats the replica statuses that the leader last broadcast
+   * as current.
    */
   private static final Duration BROADCAST_VALIDITY = Duration.ofSeconds(1);
 
@@ -49,8 +49,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   private volatile Broadcast lastBroadcast;
   // The replicas that were not serving reads at the last check. Only the ticker thread accesses
   // this field and the next one.
-  private Set<String> notServingReads =
-      Set.of();
+  private Set<String> notServingReads = Set.of();
   private int ticks;
 
   /**

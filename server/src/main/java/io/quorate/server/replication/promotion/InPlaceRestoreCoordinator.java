@@ -98,8 +98,7 @@ final class InPlaceRestoreCoordinator {
       try {
         // The restore has been aborted, so promote the leader again to make the members resume
         // accepting log entries.
-        resume.accept(
-            PromotionRequest.newBuilder().setNode(leader).build());
+        resume.accept(PromotionRequest.newBuilder().setNode(leader).build());
       } catch (RequestException resumeFailure) {
         // Only log the failure, because the members retry on their own once a quorum is reachable.
         LOG.info(

@@ -328,9 +328,7 @@ final class PromotionRpcClient {
         (id, reply) ->
             awaitReply(reply)
                 // Check the sender's ID, because a new node may have reused the member's address.
-                .filter(
-                    received ->
-                        received.getNodeId().equals(id))
+                .filter(received -> received.getNodeId().equals(id))
                 .ifPresent(received -> replies.put(id, received)));
     return replies;
   }

@@ -66,7 +66,8 @@ public final class LeaderReadIndex implements AutoCloseable {
     this.transport = transport;
     this.nanoTime = nanoTime;
     this.lease = new LeaderLease(consensus.minElectionTimeout().toNanos(), nanoTime);
-    this.renewal = new LeaderLeaseRenewer(consensus.minElectionTimeout().dividedBy(3), this::confirm);
+    this.renewal =
+        new LeaderLeaseRenewer(consensus.minElectionTimeout().dividedBy(3), this::confirm);
   }
 
   public LeaderLease lease() {

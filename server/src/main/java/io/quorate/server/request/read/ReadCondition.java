@@ -19,8 +19,8 @@ sealed interface ReadCondition {
   String method();
 
   /**
-   * The condition for a read without a consistency requirement. This node may serve its local
-   * data, however stale that data is.
+   * The condition for a read without a consistency requirement. This node may serve its local data,
+   * however stale that data is.
    */
   record Local() implements ReadCondition {
     @Override

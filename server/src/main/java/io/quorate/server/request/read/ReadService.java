@@ -51,8 +51,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private static final Duration INDEX_RETRY = Duration.ofMillis(100);
 
   /**
-   * How long a read waits before it retries after the node's memory limit for requests was
-   * reached.
+   * How long a read waits before it retries after the node's memory limit for requests was reached.
    */
   private static final Duration MEMORY_RETRY = Duration.ofMillis(100);
 

@@ -20,7 +20,7 @@ final class RequestCoalescer<T> {
    * Creates a coalescer that lets concurrent callers share executions of the given operation.
    *
    * @param round starts one execution of the operation and returns a future that must complete in
-   * bounded time
+   *     bounded time
    */
   RequestCoalescer(Supplier<CompletableFuture<T>> round) {
     this.round = round;

@@ -151,8 +151,8 @@ final class ScanCursorTable implements AutoCloseable {
     try {
       pin.close();
     } catch (RuntimeException e) {
-    // Only log the failure, because an exception would cancel the periodic task that releases
-    // idle snapshots.
+      // Only log the failure, because an exception would cancel the periodic task that releases
+      // idle snapshots.
       LOG.warn("failed to close a pinned scan snapshot", e);
     }
   }

@@ -84,7 +84,7 @@ public final class EarlyAckPolicy {
    * are committed.
    *
    * @param enabled returns whether such early acknowledgment is allowed at all; evaluated once per
-   * Raft term
+   *     Raft term
    */
   public EarlyAckPolicy(BooleanSupplier enabled, SessionLookup sessions) {
     this.enabled = enabled;

@@ -80,8 +80,8 @@ public final class Proposer implements AutoCloseable {
   private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
 
   /**
-   * The outcome of a proposed command: the term and index of its log entry, and the result that
-   * the state machine returned.
+   * The outcome of a proposed command: the term and index of its log entry, and the result that the
+   * state machine returned.
    */
   public record ProposalResult(long term, long entryIndex, AppliedCommand applied) {
     /** Returns whether the command is on the leader's disk but not yet known to be committed. */
@@ -248,8 +248,7 @@ public final class Proposer implements AutoCloseable {
     volatile boolean acknowledged;
 
     /**
-     * Creates an empty batch of commands, to be encoded as a log entry in the given format
-     * version.
+     * Creates an empty batch of commands, to be encoded as a log entry in the given format version.
      */
     Batch(int version) {
       this.version = version;
@@ -304,8 +303,7 @@ public final class Proposer implements AutoCloseable {
    * Creates a proposer and starts its thread, which batches queued commands into Raft log entries.
    *
    * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
-   * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are
-   * committed
+   * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
    */
   public Proposer(
       Consensus consensus,
@@ -333,8 +331,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Queues a command that originates on this node, to be appended to the Raft log. Callbacks on
-   * the returned future must not block.
+   * Queues a command that originates on this node, to be appended to the Raft log. Callbacks on the
+   * returned future must not block.
    */
   public CompletableFuture<ProposalResult> propose(Command command, Deadline deadline) {
     Item item = new Item(ProposedCommand.of(command), 64, deadline, AsyncCalls.REPLIES);

@@ -53,13 +53,13 @@ public final class WriteConcernWaiter {
   }
 
   /**
-   * Creates an object that makes writes wait until enough members have stored them to satisfy
-   * their write concern.
+   * Creates an object that makes writes wait until enough members have stored them to satisfy their
+   * write concern.
    *
    * @param joining tests whether the learner with a given ID is joining as a future voter; writes
-   * do not wait for such learners
+   *     do not wait for such learners
    * @param witness tests whether a member is a witness (a voter that stores no data), which counts
-   * toward the commit but not toward write concerns
+   *     toward the commit but not toward write concerns
    */
   public WriteConcernWaiter(
       Consensus consensus,
@@ -106,8 +106,8 @@ public final class WriteConcernWaiter {
   }
 
   /**
-   * Returns the list of acknowledging members for a write that only the leader has stored. The
-   * list contains just this node's name.
+   * Returns the list of acknowledging members for a write that only the leader has stored. The list
+   * contains just this node's name.
    */
   List<String> leaderOnly() {
     return List.of(consensus.membership().nameOf(consensus.self()));

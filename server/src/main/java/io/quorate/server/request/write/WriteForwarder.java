@@ -71,7 +71,7 @@ public final class WriteForwarder implements WriteApi {
    * Creates a forwarder that sends the writes received by this node to the leader.
    *
    * @param unreachablePrimary supplies the error message that tells clients what to do while this
-   * replica cannot reach its primary
+   *     replica cannot reach its primary
    */
   public WriteForwarder(
       Consensus consensus,

@@ -66,10 +66,10 @@ public final class WriteService implements WriteApi {
    *
    * @param forwarder the handler for writes while this node is not the leader
    * @param memberVersionsKnown supplies a future that completes once the leader knows which log
-   * entry format each member supports. Opening a client session waits for this future, because
-   * older Quorate releases assign session IDs differently
+   *     entry format each member supports. Opening a client session waits for this future, because
+   *     older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
-   * per batch of writes
+   *     per batch of writes
    */
   public WriteService(
       Consensus consensus,

@@ -298,8 +298,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Queues documents for reindexing, given consecutive records from the log of recent data
-   * changes.
+   * Queues documents for reindexing, given consecutive records from the log of recent data changes.
    */
   void onChanges(List<ChangeRecord> changes) {
     if (nextChangeToRead() == 0 || changes.getLast().counter() <= lastReadChange) {

@@ -19,8 +19,8 @@ final class Highlighter {
   private static final int LEADING_CONTEXT_CHARS = 40;
 
   /**
-   * The maximum number of characters, counted from the start of a text, that are searched for
-   * terms to highlight.
+   * The maximum number of characters, counted from the start of a text, that are searched for terms
+   * to highlight.
    */
   private static final int MAX_ANALYZED_CHARS = 50_000;
 

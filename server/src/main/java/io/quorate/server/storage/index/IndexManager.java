@@ -198,8 +198,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
           try {
             links.add(index.link(target, SnapshotIndexFiles.name(kind.name, collection, "")));
           } catch (IOException e) {
-          // The index may be in the process of closing. Skip it, because the receiving node can
-          // rebuild it.
+            // The index may be in the process of closing. Skip it, because the receiving node can
+            // rebuild it.
             LOG.warn(
                 "cannot include the {} index of collection {} in the snapshot: {}",
                 kind.name,
@@ -448,8 +448,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse
-   * them.
+   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse them.
    */
   @Override
   public void close() {

@@ -145,8 +145,7 @@ public final class SearchIndexes implements AutoCloseable {
   }
 
   /**
-   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse
-   * them.
+   * Stops indexing and commits all Lucene indexes to disk, so that the next startup can reuse them.
    */
   @Override
   public void close() {

@@ -78,8 +78,8 @@ final class SnapshotIndexFiles {
     try {
       Files.createLink(to, from);
     } catch (IOException | UnsupportedOperationException e) {
-    // Fall back to copying, because hard links are not always possible, for example across file
-    // systems.
+      // Fall back to copying, because hard links are not always possible, for example across file
+      // systems.
       Files.copy(from, to);
     }
   }

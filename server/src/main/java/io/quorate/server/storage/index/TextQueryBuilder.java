@@ -55,8 +55,8 @@ final class TextQueryBuilder {
   private final TextAnalyzer.Version analyzers;
 
   /**
-   * The Lucene clauses for the words of the query. A document must match every clause if the
-   * search request requires all words.
+   * The Lucene clauses for the words of the query. A document must match every clause if the search
+   * request requires all words.
    */
   private final Set<Query> words = new LinkedHashSet<>();
 
@@ -133,8 +133,8 @@ final class TextQueryBuilder {
   }
 
   /**
-   * Returns two tokenizations of the text: one in which identifiers such as {@code getUserById}
-   * are split into parts, and one in which they are kept whole.
+   * Returns two tokenizations of the text: one in which identifiers such as {@code getUserById} are
+   * split into parts, and one in which they are kept whole.
    */
   private List<List<Token>> forms(String text) {
     return Stream.of(analyzers.parts(), analyzers.wholeWords())

@@ -16,8 +16,8 @@ import org.apache.lucene.util.Bits;
 /**
  * Finds the vectors that an HNSW graph search cannot reach, which happens when a distant cluster of
  * vectors has no incoming edges. Each vector is searched for once. A vector that is not found
- * becomes an additional entry point for {@link SegmentGraphSearcher}, which also makes its neighbors
- * reachable. Not thread-safe.
+ * becomes an additional entry point for {@link SegmentGraphSearcher}, which also makes its
+ * neighbors reachable. Not thread-safe.
  */
 final class UnreachableVectorFinder {
   /**

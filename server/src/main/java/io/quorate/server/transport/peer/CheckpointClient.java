@@ -47,7 +47,7 @@ public final class CheckpointClient implements CheckpointDownloadClient {
    * Creates a client that downloads snapshots from other nodes.
    *
    * @param channels a function that returns the channel for a node's gRPC address; the caller
-   * closes the channels
+   *     closes the channels
    * @param nodeId the supplier of this node's ID
    * @param chunkTimeout how long to wait for the next chunk before the stream is considered broken
    */

@@ -25,7 +25,7 @@ public final class GrpcHelloClient implements DiscoveryClient {
    * Creates a client for the RPCs that discover other nodes and ask to join their cluster.
    *
    * @param channels a function that maps an address (host:port) to a long-lived channel that
-   * reconnects automatically
+   *     reconnects automatically
    */
   public GrpcHelloClient(Function<String, Channel> channels) {
     this.channels = channels;

@@ -31,7 +31,7 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
    * Creates a client that forwards administrative requests to other nodes.
    *
    * @param channels a function that maps an address (host:port) to a long-lived channel that
-   * reconnects automatically
+   *     reconnects automatically
    */
   public GrpcPeerAdminClient(Function<String, Channel> channels) {
     this.channels = channels;

@@ -264,7 +264,8 @@ final class PeerConnection {
       request.sent = true;
       write(open, request.frame);
     }
-    // If the handshake is still in progress, the request stays pending, and onHello() sends it later.
+    // If the handshake is still in progress, the request stays pending, and onHello() sends it
+    // later.
   }
 
   private @Nullable Stream ensureStream() {
@@ -286,7 +287,7 @@ final class PeerConnection {
     try {
       open.requests.onNext(frame);
     } catch (IllegalStateException e) {
-    // gRPC throws this exception if the stream has already been closed.
+      // gRPC throws this exception if the stream has already been closed.
       discardBroken(open, "the stream is closed");
     }
   }

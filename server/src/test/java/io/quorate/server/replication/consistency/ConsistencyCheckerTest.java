@@ -38,8 +38,7 @@ class ConsistencyCheckerTest {
 
   @TempDir private Path directory;
   // The fake clock starts just below Long.MAX_VALUE, so that the tests cover overflow.
-  private final AtomicLong nanos =
-      new AtomicLong(Long.MAX_VALUE - 1_000);
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000);
   private final List<Member> members = new ArrayList<>();
   private long index;
 

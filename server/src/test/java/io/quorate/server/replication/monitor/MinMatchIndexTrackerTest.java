@@ -11,8 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class MinMatchIndexTrackerTest {
   // The fake clock starts just below Long.MAX_VALUE, so that the tests cover overflow.
-  private final AtomicLong nanos =
-      new AtomicLong(Long.MAX_VALUE - 1_000);
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000);
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(3);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final MinMatchIndexTracker minMatchIndex =

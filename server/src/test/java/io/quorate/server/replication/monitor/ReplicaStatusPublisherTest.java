@@ -22,8 +22,7 @@ class ReplicaStatusPublisherTest {
       new ReplicaClassifier(Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(60));
 
   // The fake clock starts just below Long.MAX_VALUE, so that the tests cover overflow.
-  private final AtomicLong nanos =
-      new AtomicLong(Long.MAX_VALUE - 1_000);
+  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final FakeReplicator leader = new FakeReplicator("a").voters("a", "b").lead(5);
   private final FakeReplicator follower = new FakeReplicator("b").voters("a", "b").follow("a", 5);

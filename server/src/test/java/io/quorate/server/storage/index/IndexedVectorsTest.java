@@ -280,8 +280,8 @@ class IndexedVectorsTest {
     return sum;
   }
 
-  private static List<UnreachableVectorFinder.EntryPoint> unreachable(VectorIndex index, StateView view)
-      throws IOException {
+  private static List<UnreachableVectorFinder.EntryPoint> unreachable(
+      VectorIndex index, StateView view) throws IOException {
     var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
     snapshot.reader().decRef();
     return snapshot.auxiliaryData().stream().flatMap(List::stream).toList();
