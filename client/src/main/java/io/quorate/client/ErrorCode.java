@@ -22,8 +22,8 @@ public enum ErrorCode {
   /** The write reuses a sequence number whose result the client has already acknowledged. */
   STALE_SEQUENCE,
   /**
-   * The operation was resolved as not applied and can never be applied, or a promotion ended with a
-   * different primary.
+   * The operation was canceled before it was applied and can never take effect, or a promotion
+   * ended with a different primary.
    */
   ABANDONED,
   /** The write that a consistency token identifies was rolled back. */

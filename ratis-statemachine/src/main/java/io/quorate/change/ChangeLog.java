@@ -187,7 +187,8 @@ public final class ChangeLog {
   /**
    * Records that a document was written or deleted.
    *
-   * @param document the new document or, for a delete, the old document without metadata and vector
+   * @param document the new document or, for a delete, the old document without its metadata or
+   *     vector
    * @param oldVectorHash the hash of the previous vector, or {@link Hash128#ZERO} if there was none
    * @param newVectorHash the hash of the new vector, or {@link Hash128#ZERO} if there is none
    */

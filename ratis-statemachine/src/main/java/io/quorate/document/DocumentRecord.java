@@ -133,7 +133,7 @@ record DocumentRecord(
     return fields;
   }
 
-  /** Returns the client-facing form of the document, without metadata and vector. */
+  /** Returns the client-facing form of the document, without its metadata or vector. */
   Document.Builder describe(String id) {
     return Document.newBuilder()
         .setId(id)

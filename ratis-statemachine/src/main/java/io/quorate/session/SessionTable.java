@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionTable {
   /**
-   * The number of acknowledged results after which one operation stops cleaning up its session.
-   * Later operations delete the rest.
+   * The maximum number of acknowledged results that one operation deletes from its session. Later
+   * operations delete the rest.
    */
   private static final int MAX_DROPPED_PER_OPERATION = 256;
 

@@ -10,7 +10,7 @@ public final class Nemeses {
   private static final List<Nemesis> ALL =
       Stream.of(
               ProcessNemeses.all(),
-              FullSyncNemeses.all(),
+              SnapshotTransferNemeses.all(),
               NetworkNemeses.all(),
               DiskNemeses.all(),
               ClockNemeses.all(),

@@ -42,10 +42,7 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
         0);
   }
 
-  /**
-   * Returns this log history extended with the log entries of a new cluster that was restored from
-   * a backup of it.
-   */
+  /** Returns the timeline of a new cluster that was restored from a backup on this timeline. */
   BackupTimeline followedBy(BackupTimeline restored, long startSequence) {
     List<Segment> all = new ArrayList<>(segments);
     all.addAll(restored.segments);

@@ -39,14 +39,14 @@ final class EncryptedRepository implements Repository {
       cipher.encrypt(from, to);
     }
     Files.delete(file);
-    delegate.put(nameWithoutKey(name), encrypted);
+    delegate.put(storedName(name), encrypted);
     Files.deleteIfExists(encrypted);
   }
 
   @Override
   public byte[] read(String name) throws IOException {
     var content = new ByteArrayOutputStream();
-    decrypt(name, new ByteArrayInputStream(delegate.read(nameWithoutKey(name))), content);
+    decrypt(name, new ByteArrayInputStream(delegate.read(storedName(name))), content);
     return content.toByteArray();
   }
 
@@ -54,7 +54,7 @@ final class EncryptedRepository implements Repository {
   public void get(String name, Path target) throws IOException {
     Path encrypted = target.resolveSibling(target.getFileName() + ".sealed");
     try {
-      delegate.get(nameWithoutKey(name), encrypted);
+      delegate.get(storedName(name), encrypted);
       try (InputStream from = Files.newInputStream(encrypted);
           OutputStream to = Files.newOutputStream(target)) {
         decrypt(name, from, to);
@@ -83,7 +83,7 @@ final class EncryptedRepository implements Repository {
    * an object.
    */
   @Override
-  public String nameWithoutKey(String name) {
+  public String storedName(String name) {
     return name.startsWith(BackupManifest.OBJECTS) ? name + "." + cipher.id() : name;
   }
 
@@ -94,7 +94,7 @@ final class EncryptedRepository implements Repository {
 
   @Override
   public SortedMap<String, Long> list(String prefix) throws IOException {
-    String suffix = nameWithoutKey(prefix).substring(prefix.length());
+    String suffix = storedName(prefix).substring(prefix.length());
     SortedMap<String, Long> sizes = new TreeMap<>();
     delegate
         .list(prefix)
@@ -111,7 +111,7 @@ final class EncryptedRepository implements Repository {
 
   @Override
   public void delete(String name) throws IOException {
-    delegate.delete(nameWithoutKey(name));
+    delegate.delete(storedName(name));
   }
 
   /**

@@ -129,10 +129,7 @@ record PruneJob(
     Set<String> keysInUse = new HashSet<>();
     for (Listed listed : remaining) {
       if (listed.backup() != null) {
-        listed
-            .backup()
-            .files()
-            .forEach(it -> used.add(store.repository().nameWithoutKey(it.object())));
+        listed.backup().files().forEach(it -> used.add(store.repository().storedName(it.object())));
       } else if (listed.entry() != null) {
         keysInUse.add(listed.entry().keyId());
       } else {

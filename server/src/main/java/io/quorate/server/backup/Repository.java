@@ -57,7 +57,7 @@ public interface Repository {
    * Returns the name under which an object is actually stored. The encryption layer appends the ID
    * of its key to the names of data files.
    */
-  default String nameWithoutKey(String name) {
+  default String storedName(String name) {
     return name;
   }
 

@@ -186,8 +186,8 @@ final class SettingCatalog {
           new SettingDefault.Constant<>(ReplicationMode.SEMI_SYNC),
           "How writes are replicated. In consensus mode, a write needs a majority of the voters. In"
               + " the other modes, a primary waits for no replica (async), one replica (semi-sync)"
-              + " or replication.sync_quorum replicas (sync). After the first epoch, only `quorate"
-              + " replication mode` changes the mode.");
+              + " or replication.sync_quorum replicas (sync). After the first promotion, only"
+              + " `quorate replication mode` changes the mode.");
   static final Setting<Integer> SYNC_QUORUM =
       constant(
           "replication.sync_quorum",

@@ -90,7 +90,7 @@ class QuorumCalculatorTest {
 
   /**
    * The network may partition right after the primary has decided to drop a replica from the
-   * in-sync set, so that replica must not be able to complete a promotion.
+   * in-sync set. The dropped replica must then be unable to complete a promotion.
    */
   @Test
   void doesNotDropAMemberThatCouldFormAQuorumWithARemainingOne() {

@@ -13,7 +13,7 @@ import java.util.List;
  * Nemeses that interrupt a node during a full sync, in which the node receives a snapshot of all
  * data.
  */
-final class FullSyncNemeses {
+final class SnapshotTransferNemeses {
   private static final int INTERRUPTIONS = 3;
   private static final int MAX_ATTEMPTS = 9;
   private static final int MAX_RECEIVING_MS = 2_000;
@@ -29,7 +29,7 @@ final class FullSyncNemeses {
   private static final int VALUE_BYTES = 32 << 10;
   private static final int WRITERS = 4;
 
-  private FullSyncNemeses() {}
+  private SnapshotTransferNemeses() {}
 
   static List<Nemesis> all() {
     return List.of(
@@ -37,7 +37,7 @@ final class FullSyncNemeses {
             "interrupted-transfer",
             FaultMechanism.PROCESS,
             FaultImpact.ONE_WITH_DATA_LOSS,
-            FullSyncNemeses::interrupt));
+            SnapshotTransferNemeses::interrupt));
   }
 
   /**
