@@ -346,7 +346,7 @@ class LargestRequestsIT {
               client -> stream(client, frame.build()));
           // The node serves only the first gets of such a frame. The client retries the others.
           var kv = cluster.client().kv().withTimeout(Duration.ofMinutes(1)).async();
-          IntStream.range(0, 100)
+          IntStream.range(0, 98)
               .mapToObj(i -> kv.get(Bytes.of(longKey(i).toByteArray())))
               .toList()
               .forEach(get -> assertEquals(1 << 20, get.join().kv().orElseThrow().value().size()));

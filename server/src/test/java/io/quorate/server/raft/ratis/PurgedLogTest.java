@@ -116,7 +116,7 @@ class PurgedLogTest {
       failAppender.set(true);
       Awaitility.await().until(() -> failedAppender != null && !failedAppender.isAlive());
       Awaitility.await()
-          .until(() -> requested.isDone() || leader.getInfo().getFollowerMatchIndices()[0] == last);
+          .until(() -> requested.isDone() || leader.getInfo().getFollowerNextIndices()[0] > last);
       assertFalse(requested.isDone(), "the member was told to fetch a snapshot");
     }
   }
