@@ -6,6 +6,7 @@ import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.local.ClusterFile;
+import io.quorate.harness.local.ClusterLock;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeConfigFile;
@@ -137,6 +138,17 @@ public final class UpCommand extends Subcommand {
       throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
+    LocalCluster cluster;
+    try (var _ = ClusterLock.acquire(data.path())) {
+      cluster = configure();
+    }
+    cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
+    report(cluster, Duration.ofNanos(System.nanoTime() - startedAt));
+    return ExitCode.OK;
+  }
+
+  /** Creates the cluster's files, or applies the command-line options to the existing ones. */
+  private LocalCluster configure() throws IOException {
     var existing = ClusterFile.load(data.path());
     if (restore != null && existing.isPresent()) {
       throw usage(
@@ -150,10 +162,11 @@ public final class UpCommand extends Subcommand {
     var cluster = new LocalCluster(terminal().environment(), file);
     cluster.requireFreePorts(cluster.stoppedNodes());
     if (restore != null) restore(cluster, restore);
-    if (existing.isEmpty() || changed) cluster.writeConfigs();
-    cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
-    report(cluster, Duration.ofNanos(System.nanoTime() - startedAt));
-    return ExitCode.OK;
+    if (existing.isEmpty() || changed) {
+      cluster.writeConfigs();
+      file.save();
+    }
+    return cluster;
   }
 
   private void restore(LocalCluster cluster, String repository) throws IOException {

@@ -1,7 +1,6 @@
 package io.quorate.harness.fault;
 
 import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.os.Directories;
 import java.io.IOException;
 
 /**
@@ -13,7 +12,7 @@ public record WipeFault(String node, LocalCluster cluster) implements Fault {
   public void inject() throws IOException, InterruptedException {
     var local = cluster.node(node);
     cluster.kill(local, cluster.process(local));
-    Directories.empty(local.data());
+    cluster.wipeData(node);
   }
 
   @Override

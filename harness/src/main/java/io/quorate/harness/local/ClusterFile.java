@@ -136,7 +136,10 @@ public record ClusterFile(
     return new ClusterFile(directory, basePort, all, nodes);
   }
 
-  /** Writes {@code cluster.json} atomically, so that readers never see a partial file. */
+  /**
+   * Writes {@code cluster.json} atomically, so that readers never see a partial file. To update the
+   * file, hold the {@link ClusterLock} from {@link #load} until this method returns.
+   */
   public void save() throws IOException {
     DurableFiles.createDirectories(directory);
     var document =

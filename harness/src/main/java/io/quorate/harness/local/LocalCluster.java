@@ -1,9 +1,11 @@
 package io.quorate.harness.local;
 
 import io.quorate.harness.HarnessException;
+import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.TcpConnections;
 import io.quorate.harness.text.CliCommandName;
+import io.quorate.server.storage.datadir.DirectoryLock;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,8 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts, stops and tracks the node processes of a local cluster. Each change is saved to {@code
- * cluster.json} before the next one is made.
+ * Starts, stops and tracks the node processes of a local cluster. Several commands may manage the
+ * same cluster at once, so each change rereads and saves {@code cluster.json} while it holds the
+ * {@link ClusterLock}.
  */
 public final class LocalCluster {
   /** The node states that require operator intervention. */
@@ -50,7 +53,10 @@ public final class LocalCluster {
       throws IOException {
     var file = ClusterFile.of(directory, voters, learners, basePort, settings);
     var cluster = new LocalCluster(environment, file);
-    cluster.writeConfigs();
+    try (var _ = ClusterLock.acquire(directory)) {
+      cluster.writeConfigs();
+      file.save();
+    }
     return cluster;
   }
 
@@ -67,14 +73,22 @@ public final class LocalCluster {
    */
   public static LocalCluster open(Path directory, Map<String, String> environment)
       throws IOException {
-    return find(directory, environment)
-        .orElseThrow(
-            () ->
-                HarnessException.failed(
-                    "there is no local cluster in "
-                        + directory
-                        + "; start one with `%s up`, or use --data to specify another directory"
-                            .formatted(CliCommandName.NAME)));
+    return find(directory, environment).orElseThrow(() -> notFound(directory));
+  }
+
+  private static HarnessException notFound(Path directory) {
+    return HarnessException.failed(
+        "there is no local cluster in "
+            + directory
+            + "; start one with `%s up`, or use --data to specify another directory"
+                .formatted(CliCommandName.NAME));
+  }
+
+  /** Rereads {@code cluster.json}. Returns false if the cluster has been wiped. */
+  private boolean reload() throws IOException {
+    var current = ClusterFile.load(directory());
+    file = current.orElse(file);
+    return current.isPresent();
   }
 
   public ClusterFile file() {
@@ -135,11 +149,14 @@ public final class LocalCluster {
    * node exits in the meantime, stops all the nodes that this call started.
    */
   public void up(Duration timeout) throws IOException, InterruptedException {
-    var started = stoppedNodes();
-    requireDataOrBootstrap();
-    requireFreePorts(started);
-    start(started);
-    file.save();
+    List<LocalNode> started;
+    try (var _ = ClusterLock.acquire(directory())) {
+      if (!reload()) throw notFound(directory());
+      started = stoppedNodes();
+      requireDataOrBootstrap();
+      requireFreePorts(started);
+      start(started);
+    }
     try {
       var dead = new ClusterReadinessWaiter(this, timeout).await();
       if (dead.isPresent()) {
@@ -173,18 +190,21 @@ public final class LocalCluster {
    * nothing if the user has set {@code membership.allow_bootstrap} explicitly.
    */
   private void forbidBootstrap() throws IOException {
-    if (hasData() && !file.settings().containsKey(ClusterFile.ALLOW_BOOTSTRAP)) {
-      file = file.withSettings(Map.of(ClusterFile.ALLOW_BOOTSTRAP, "false"), List.of());
-      writeConfigs();
-      file.save();
+    try (var _ = ClusterLock.acquire(directory())) {
+      if (reload() && hasData() && !file.settings().containsKey(ClusterFile.ALLOW_BOOTSTRAP)) {
+        file = file.withSettings(Map.of(ClusterFile.ALLOW_BOOTSTRAP, "false"), List.of());
+        writeConfigs();
+        file.save();
+      }
     }
   }
 
+  /** Writes the configuration file of every node. The caller must hold the {@link ClusterLock}. */
   public void writeConfigs() throws IOException {
     for (var node : file.nodes()) NodeConfigFile.write(file, node);
   }
 
-  void start(List<LocalNode> nodes) throws IOException {
+  private void start(List<LocalNode> nodes) throws IOException {
     for (var node : nodes) {
       // Regenerate the configuration file if the node's directory was deleted, or if the old
       // file would let the node bootstrap a second cluster.
@@ -204,17 +224,7 @@ public final class LocalCluster {
    */
   public boolean startAndAwait(LocalNode node, Duration timeout)
       throws IOException, InterruptedException {
-    var running = NodeProcess.find(node(node.name()));
-    if (running.isPresent()) {
-      if (NodeProcess.isPaused(running.get())) {
-        throw HarnessException.failed(
-            "%s is paused; use `%s resume %s` to resume it"
-                .formatted(node.name(), CliCommandName.NAME, node.name()));
-      }
-      return false;
-    }
-    requireFreePorts(List.of(node));
-    start(List.of(node));
+    if (!startIfStopped(node.name())) return false;
     var deadline = System.nanoTime() + timeout.toNanos();
     while (!hasFinishedStartup(node)) {
       if (NodeProcess.find(node(node.name())).isEmpty())
@@ -228,6 +238,26 @@ public final class LocalCluster {
     }
     requireServing(node);
     return true;
+  }
+
+  /** Starts a node's process without waiting for it. Returns false if it is already running. */
+  boolean startIfStopped(String name) throws IOException {
+    try (var _ = ClusterLock.acquire(directory())) {
+      if (!reload()) throw notFound(directory());
+      var node = node(name);
+      var running = NodeProcess.find(node);
+      if (running.isPresent()) {
+        if (NodeProcess.isPaused(running.get())) {
+          throw HarnessException.failed(
+              "%s is paused; use `%s resume %s` to resume it"
+                  .formatted(name, CliCommandName.NAME, name));
+        }
+        return false;
+      }
+      requireFreePorts(node);
+      start(List.of(node));
+      return true;
+    }
   }
 
   /**
@@ -290,6 +320,7 @@ public final class LocalCluster {
       throws IOException, InterruptedException {
     // Look the nodes up again. The caller's LocalNode objects may have been created before the
     // processes started, in which case they contain no PIDs.
+    reload();
     var nodes = requested.stream().map(node -> node(node.name())).toList();
     var running = new LinkedHashMap<LocalNode, ProcessHandle>();
     for (var node : nodes) NodeProcess.find(node).ifPresent(process -> running.put(node, process));
@@ -316,7 +347,7 @@ public final class LocalCluster {
         kill(process);
         outcomes.put(node.name(), "killed after " + grace.toSeconds() + " s");
       }
-      replace(node.stopped());
+      recordStopped(node.name());
     }
     return outcomes;
   }
@@ -324,7 +355,7 @@ public final class LocalCluster {
   /** Kills the node with SIGKILL and waits for its process to exit. */
   public void kill(LocalNode node, ProcessHandle process) throws IOException, InterruptedException {
     kill(process);
-    replace(node.stopped());
+    recordStopped(node.name());
   }
 
   private static void kill(ProcessHandle process) throws InterruptedException {
@@ -349,19 +380,59 @@ public final class LocalCluster {
     return true;
   }
 
+  /** Clears the node's PID, unless another command has started the node again. */
+  private void recordStopped(String name) throws IOException {
+    try (var _ = ClusterLock.acquire(directory())) {
+      if (reload() && NodeProcess.find(node(name)).isEmpty()) replace(node(name).stopped());
+    }
+  }
+
   /**
    * Deletes the files that {@code quorate up} created. Also deletes the cluster directory if
    * nothing else remains in it.
+   *
+   * @throws HarnessException if any node is running; nothing was deleted
    */
   public void wipe() throws IOException {
-    for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());
-    Files.deleteIfExists(ClusterFile.path(file.directory()));
-    try (var rest = Files.list(file.directory())) {
-      if (rest.findAny().isPresent()) return;
+    try (var _ = ClusterLock.acquire(directory())) {
+      reload();
+      for (var node : file.nodes()) requireUnused(node);
+      for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());
+      Files.deleteIfExists(ClusterFile.path(directory()));
     }
-    Files.delete(file.directory());
+    ClusterLock.deleteIfEmpty(directory());
   }
 
+  /**
+   * Empties the data directory of one node.
+   *
+   * @throws HarnessException if the node is running; nothing was deleted
+   */
+  public void wipeData(String name) throws IOException {
+    try (var _ = ClusterLock.acquire(directory())) {
+      reload();
+      requireUnused(node(name));
+      Directories.empty(node(name).data());
+    }
+  }
+
+  /**
+   * Fails if a process uses the node's data directory. Both checks are needed: a node that is still
+   * starting has not locked the directory yet, and a node that was started with {@code quorate
+   * server} is not listed in {@code cluster.json}.
+   */
+  private static void requireUnused(LocalNode node) throws IOException {
+    var pid = NodeProcess.find(node).map(process -> Long.toString(process.pid()));
+    if (pid.isEmpty()) pid = DirectoryLock.holder(node.data());
+    if (pid.isPresent()) {
+      throw new HarnessException(
+          HarnessException.Kind.REFUSED,
+          "data directory %s is used by a running process (pid %s), so nothing was deleted; stop the process and try again"
+              .formatted(node.data(), pid.get()));
+    }
+  }
+
+  /** Saves a change to one node. The caller must hold the lock and have reloaded the file. */
   private void replace(LocalNode node) throws IOException {
     file = file.with(node);
     file.save();

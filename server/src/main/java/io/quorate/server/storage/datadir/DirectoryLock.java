@@ -8,15 +8,17 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An exclusive file lock on a data directory. The operating system releases the lock when the
  * process exits for any reason.
  */
-final class DirectoryLock implements AutoCloseable {
+public final class DirectoryLock implements AutoCloseable {
   private final FileChannel channel;
 
   private DirectoryLock(FileChannel channel) {
@@ -45,6 +47,21 @@ final class DirectoryLock implements AutoCloseable {
         ByteBuffer.wrap((ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII)),
         0);
     return new DirectoryLock(channel);
+  }
+
+  /**
+   * Returns the PID of the process that has locked the directory ({@code "unknown"} if it cannot be
+   * read), or empty if the directory is not locked. Must not be called by a process that runs a
+   * node in this directory, because closing any channel to the lock file releases the process's
+   * lock.
+   */
+  public static Optional<String> holder(Path directory) throws IOException {
+    Path file = directory.resolve("LOCK");
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      return tryLock(channel) == null ? Optional.of(holderPid(file)) : Optional.empty();
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
   }
 
   private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
