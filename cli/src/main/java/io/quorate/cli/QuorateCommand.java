@@ -67,7 +67,8 @@ public final class QuorateCommand extends CommandGroup {
       converter = DurationConverter.class,
       paramLabel = "DURATION",
       description =
-          "Timeout for each request, including retries, such as 500ms or 1m (default: 5s).")
+          "Timeout for each request, including retries, such as 500ms or 1m (default: 5s, unless"
+              + " the command's description states another).")
   private @Nullable Duration timeout;
 
   @Option(

@@ -64,6 +64,8 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private boolean appointedPrimary;
   private int statusRequests;
   private int okToStopRejections;
+  private volatile boolean ignoresDrains;
+  private volatile long drainTimeoutMs;
   private final List<Election> elections = new ArrayList<>();
 
   FakeAdmin(FakeCluster cluster) {
@@ -275,8 +277,20 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
+  /** Simulates a node that accepts drain and undrain requests but never responds. */
+  public void ignoreDrains() {
+    ignoresDrains = true;
+  }
+
+  /** Returns the timeout of the last drain or undrain request. */
+  public long drainTimeoutMs() {
+    return drainTimeoutMs;
+  }
+
   @Override
   public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
+    drainTimeoutMs = request.getTimeoutMs();
+    if (ignoresDrains) return;
     var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getBy();
     respond(reply, MembershipReply.newBuilder().setMessage(message).build());
   }

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
       "The original cluster is not affected. To restore into a local cluster, use `quorate up"
           + " --restore`.",
       "With --in-place, rolls the running cluster back to one of its own backups. Every node must"
-          + " be able to access REPOSITORY at the same path or URL."
+          + " be able to access REPOSITORY at the same path or URL, and --timeout defaults to 10m."
     },
     footer = {
       "",

@@ -16,9 +16,14 @@ abstract class MembershipSubcommand extends ClientCommand {
 
   abstract MembershipChange change(Admin admin);
 
+  /** Returns the time limit for the change. */
+  Duration timeout() {
+    return root().timeoutOr(DEFAULT_TIMEOUT);
+  }
+
   @Override
   protected final int run(QuorateClient client) {
-    var change = change(client.admin().withTimeout(root().timeoutOr(DEFAULT_TIMEOUT)));
+    var change = change(client.admin().withTimeout(timeout()));
     if (output().json()) {
       output()
           .document(

@@ -4,6 +4,7 @@ import io.quorate.cli.CommandGroup;
 import io.quorate.client.Admin;
 import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -98,13 +99,21 @@ public final class NodeCommand extends CommandGroup {
     }
   }
 
+  /** Base class for drain and undrain, which copy no data and so use the global default timeout. */
+  abstract static class DrainSubcommand extends MembershipSubcommand {
+    @Override
+    final Duration timeout() {
+      return root().timeout();
+    }
+  }
+
   @Command(
       name = "drain",
       description =
           "Prepares a node for maintenance: transfers leadership away from it and prevents it from"
               + " becoming leader.",
       footer = {"", "Example:", "  quorate node drain n1"})
-  static final class NodeDrainCommand extends MembershipSubcommand {
+  static final class NodeDrainCommand extends DrainSubcommand {
     @Parameters(paramLabel = "NODE", description = "Node to drain.")
     private String node = "";
 
@@ -121,7 +130,7 @@ public final class NodeCommand extends CommandGroup {
       name = "undrain",
       description = "Allows a drained node to become leader again.",
       footer = {"", "Example:", "  quorate node undrain n1"})
-  static final class NodeUndrainCommand extends MembershipSubcommand {
+  static final class NodeUndrainCommand extends DrainSubcommand {
     @Parameters(paramLabel = "NODE", description = "Drained node.")
     private String node = "";
 

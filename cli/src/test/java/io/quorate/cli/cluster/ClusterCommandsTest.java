@@ -2,6 +2,7 @@ package io.quorate.cli.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
@@ -10,6 +11,9 @@ import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.cli.JsonDocument;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
@@ -192,5 +196,16 @@ class ClusterCommandsTest {
   void undrainCancelsADrain() {
     assertTrue(runOk("node", "undrain", "n1").out().startsWith("undrained"));
     assertTrue(runOk("node", "drain", "n1", "--undo").out().startsWith("undrained"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"drain", "undrain"})
+  @Timeout(20)
+  void drainAndUndrainUseTheGlobalTimeout(String verb) {
+    runOk("node", verb, "n1");
+    assertEquals(4_900, cluster.admin().drainTimeoutMs(), "5 s minus the time for the response");
+    cluster.admin().ignoreDrains();
+    var result = cluster.run("node", verb, "n1", "--timeout", "300ms");
+    assertNotEquals(ExitCode.OK, result.code(), result::toString);
   }
 }
