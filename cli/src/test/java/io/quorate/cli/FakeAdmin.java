@@ -60,6 +60,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private String flapping = "";
   private String lagging = "";
   private String region = "";
+  private volatile String drained = "";
   private boolean unknownRisk;
   private boolean appointedPrimary;
   private int statusRequests;
@@ -201,7 +202,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setAddress(cluster.address(i))
               .setRole(name.equals(leader) ? "leader" : "follower")
               .setVoter(true)
-              .setState("running")
+              .setState(name.equals(drained) ? "draining" : "running")
               .setReachable((writable || i == 0) && !name.equals(unreachable) && isVisible(name))
               .setTerm(term)
               .setNodeId("id-" + (i + 1))
@@ -291,6 +292,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
     drainTimeoutMs = request.getTimeoutMs();
     if (ignoresDrains) return;
+    drained = request.getUndo() ? "" : request.getNode();
     var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getBy();
     respond(reply, MembershipReply.newBuilder().setMessage(message).build());
   }

@@ -7,6 +7,7 @@ import io.quorate.cli.replication.PromotionOutput;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import java.time.Duration;
@@ -61,6 +62,7 @@ abstract class LeaderChangeCommand extends ClientCommand {
     var replication = client.replication().withTimeout(timeout);
     if (!electsLeader(status)) {
       var plan = replication.planPromotion(target);
+      warnIfDrained(status, plan.to());
       if (dryRun) PromotionOutput.print(output(), plan);
       else PromotionOutput.execute(output(), plan, () -> replication.promote(target, dataLoss()));
     } else if (dryRun) {
@@ -69,6 +71,21 @@ abstract class LeaderChangeCommand extends ClientCommand {
       transfer(client.admin().withTimeout(timeout), target, timeout);
     }
     return ExitCode.OK;
+  }
+
+  /** Prints a warning to stderr, also in JSON mode, if the promotion's target is drained. */
+  private void warnIfDrained(ClusterStatus status, String target) {
+    if (isDrained(status, target)) {
+      var warning =
+          "Warning: %1$s is drained for maintenance, but this does not prevent its promotion. Choose another primary before you stop it, or run `quorate node undrain %1$s`."
+              .formatted(target);
+      terminal().err().println(warning);
+    }
+  }
+
+  private static boolean isDrained(ClusterStatus status, String name) {
+    return status.nodes().stream()
+        .anyMatch(each -> each.name().equals(name) && each.state() == NodeStatus.State.DRAINING);
   }
 
   private void planTransfer(ClusterStatus status, String target) {
@@ -86,6 +103,11 @@ abstract class LeaderChangeCommand extends ClientCommand {
                             ? "no other voter can become the leader"
                             : target + " is not a reachable voter"))
             .name();
+    if (!to.equals(from) && isDrained(status, to)) {
+      throw CommandFailure.refused(
+          "%1$s is drained; choose another voter, or run `quorate node undrain %1$s`"
+              .formatted(to));
+    }
     var plan =
         to.equals(from)
             ? to + " is already the leader"

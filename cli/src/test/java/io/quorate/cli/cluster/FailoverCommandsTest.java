@@ -1,11 +1,13 @@
 package io.quorate.cli.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.CliResult;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -56,5 +58,22 @@ class FailoverCommandsTest {
     var err = expect(ExitCode.REFUSED, "--accept-loss", "failover").err();
     assertEquals(1, err.lines().filter(line -> line.contains("Writes may be lost")).count(), err);
     expect(ExitCode.OK, "n2 is now the primary", "failover --accept-loss");
+  }
+
+  @Test
+  void warnsBeforePromotingADrainedReplica() {
+    cluster.admin().appointPrimary();
+    expect(ExitCode.OK, "drained", "node drain n2");
+    for (var line : List.of("switchover n2 --dry-run", "switchover -o json", "failover n2")) {
+      expect(ExitCode.OK, "Warning: n2 is drained", line);
+    }
+    var other = expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
+    assertFalse(other.err().contains("drained"), other::toString);
+  }
+
+  @Test
+  void aDryRunRejectsATransferToADrainedVoter() {
+    expect(ExitCode.OK, "drained", "node drain n2");
+    expect(ExitCode.REFUSED, "quorate node undrain n2", "switchover n2 --dry-run");
   }
 }
