@@ -65,7 +65,7 @@ class OperatorMessagesTest {
       soon()
           .until(
               () -> assertThrows(UnsafeOperationException.class, primary::stepDown).toString(),
-              message -> message.contains("quorate replication promote"));
+              message -> message.contains("quorate switchover"));
       primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
       primary.close();
       var admin = replica.client().admin().withTimeout(Duration.ofSeconds(3));

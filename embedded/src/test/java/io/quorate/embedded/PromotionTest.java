@@ -250,7 +250,7 @@ class PromotionTest {
     var wrongCommand =
         assertThrows(
             UnsafeOperationException.class, () -> n1.client().admin().recover(DataLoss.ACCEPT));
-    assertTrue(String.valueOf(wrongCommand.getMessage()).contains("quorate replication promote"));
+    assertTrue(String.valueOf(wrongCommand.getMessage()).contains("quorate failover"));
     var on = n1.client().replication().setAutoFailover(true);
     System.out.println(on.message());
     assertTrue(on.done());

@@ -117,7 +117,7 @@ class ReplicationModeTest {
                       client.admin().status().health().warnings(),
                       "quorate replication mode sync --sync-quorum 2",
                       "quorate replication auto-failover on",
-                      "quorate replication promote --node n1",
+                      "quorate switchover n1",
                       "session.ttl"));
     }
   }
@@ -218,7 +218,7 @@ class ReplicationModeTest {
 
   @Test
   void replicaWithoutAPrimaryAdvisesAPromotion() throws Exception {
-    var advice = "quorate replication promote --dry-run";
+    var advice = "quorate failover --dry-run";
     try (var client = start("semi-sync", 2)) {
       client.kv().put("k", "v");
       nodes().stop("n1");

@@ -12,7 +12,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Turns automatic failover on or off.",
       "on: the members elect a leader, and automatically elect a new one if it fails.",
-      "off: the current leader remains the primary until you run `quorate replication promote`.",
+      "off: the current leader remains the primary until you run `quorate switchover` or"
+          + " `quorate failover`.",
       "Changing this setting loses no writes. Automatic failover requires three reachable members."
     },
     footer = {"", "Example:", "  quorate replication auto-failover on"})

@@ -87,7 +87,7 @@ class ReplicationPromoteCommandTest {
       seal.getSealBuilder().getBallotBuilder().setEpoch(2).setId(seal.getClusterId());
       assertEquals(ErrorCode.WRONG_CLUSTER, send(n1, seal).getError().getCode());
       var recover = CliResult.of("recover", "apply", "--accept-loss", "--endpoints", n1);
-      assertExit(ExitCode.REFUSED, "quorate replication promote", recover);
+      assertExit(ExitCode.REFUSED, "quorate failover", recover);
       assertUnchanged(1, members);
 
       var gate = blockAppends(n2, client, 110);

@@ -139,11 +139,9 @@ public final class ReplicationSettingsStore {
   private static String howToChange(ReplicationRole role) {
     return switch (role) {
       case REPLICA, NONE ->
-          "Use POST /replication/promote or `quorate replication promote --dry-run`; with automatic"
-              + " failover, `quorate leader transfer`";
-      case PRIMARY ->
-          "Promote another node with POST /replication/promote or `quorate replication promote`;"
-              + " with automatic failover, run `quorate leader step-down`";
+          "To promote it, run `quorate switchover NODE`, or `quorate failover NODE` if the primary"
+              + " is down, or use POST /replication/promote";
+      case PRIMARY -> "Promote another node with `quorate switchover` or POST /replication/promote";
       case WITNESS -> "A witness has no data; add a separate node as a replica";
     };
   }

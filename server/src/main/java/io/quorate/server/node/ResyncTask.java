@@ -224,7 +224,7 @@ final class ResyncTask implements AutoCloseable {
     if (open.isLeaderWrong()) {
       throw RequestException.refused(
           "the leader's data is wrong and must not be copied; first make another node the leader:"
-              + " quorate replication promote --node NODE");
+              + " quorate switchover NODE");
     }
     NodeStatus leader =
         cluster.getNodesList().stream()
@@ -239,7 +239,7 @@ final class ResyncTask implements AutoCloseable {
                   leader.getId(),
                   cluster.getMode().equals("consensus")
                       ? "quorate leader step-down"
-                      : "quorate replication promote"));
+                      : "quorate switchover"));
     }
     return leader;
   }

@@ -55,7 +55,7 @@ public final class UnreachablePrimaryAdvice {
    * node names.
    */
   public static String advice(String primary, String observer) {
-    return "the primary %s cannot be reached from %s, where writes and linearizable reads fail. If it is down, restart it or run `quorate replication promote --dry-run`"
+    return "the primary %s cannot be reached from %s, where writes and linearizable reads fail. If it is down, restart it or run `quorate failover --dry-run`"
         .formatted(primary, observer);
   }
 }

@@ -141,6 +141,7 @@ class ReplicationSettingsStoreTest {
     currentRole = Optional.of(ReplicationRole.REPLICA);
     assertTrue(
         assertRejected("{\"role\": \"master\"}").getFirst().contains("POST /replication/promote"));
+    assertTrue(assertRejected("{\"role\": \"master\"}").getFirst().contains("quorate switchover"));
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
   }
 }

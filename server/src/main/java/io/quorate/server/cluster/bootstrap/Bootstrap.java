@@ -344,7 +344,7 @@ public final class Bootstrap {
         "the cluster exists, but no leader that can admit this node was found at "
             + String.join(", ", others)
             + ". If this node was the primary, or the primary is permanently lost, run `quorate"
-            + " replication promote`";
+            + " failover`";
     for (String address : others) {
       Optional<JoinReply> reply = awaitReply(client.join(address, joinRequest(), JOIN_TIMEOUT));
       if (reply.isPresent() && reply.get().hasGroup()) {

@@ -97,7 +97,7 @@ public final class LeadershipTransfer {
 
   private String promotionAdvice() {
     return replicator.commitPolicy().hasPrimary()
-        ? "; to make a replica the primary, use `quorate replication promote`"
+        ? "; to make a replica the primary, use `quorate switchover`"
         : "";
   }
 

@@ -109,14 +109,15 @@ public final class OverriddenSettingWarnings {
     if (configured.mode() == ReplicationMode.CONSENSUS) {
       // Suggest semi-sync mode if automatic failover is already enabled, because that combination
       // gives the same guarantees as consensus mode.
-      String command = effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on";
+      String command =
+          "replication " + (effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on");
       if (!effective.getAutoFailover() || !effective.getMode().equals("semi-sync")) {
         check("replication.mode", "consensus", effective.getMode(), command, warnings);
       }
     } else {
       boolean sync = configured.mode() == ReplicationMode.SYNC;
       String command =
-          "mode "
+          "replication mode "
               + configured.mode().configName()
               + (sync ? " --sync-quorum " + configured.syncQuorum() : "");
       check(
@@ -127,7 +128,7 @@ public final class OverriddenSettingWarnings {
           warnings);
     }
     if (effective.getMode().equals("sync")) {
-      String command = "mode sync --sync-quorum " + configured.syncQuorum();
+      String command = "replication mode sync --sync-quorum " + configured.syncQuorum();
       check(
           "replication.sync_quorum",
           configured.syncQuorum(),
@@ -139,22 +140,22 @@ public final class OverriddenSettingWarnings {
         "replication.auto_failover",
         configured.autoFailover(),
         effective.getAutoFailover(),
-        "auto-failover " + (configured.autoFailover() ? "on" : "off"),
+        "replication auto-failover " + (configured.autoFailover() ? "on" : "off"),
         warnings);
     boolean primary = replicator.membership().voters().contains(replicator.self());
     if (!effective.getAutoFailover() && configured.role() == ReplicationRole.PRIMARY && !primary) {
-      check("replication.role", "primary", "replica", "promote --node " + name(), warnings);
+      check("replication.role", "primary", "replica", "switchover " + name(), warnings);
     } else if (!effective.getAutoFailover()
         && configured.role() == ReplicationRole.REPLICA
         && primary) {
-      check("replication.role", "replica", "primary", "promote --node NODE", warnings);
+      check("replication.role", "replica", "primary", "switchover NODE", warnings);
     }
   }
 
   private void check(
       String key, Object configured, Object effective, String subcommand, List<String> warnings) {
     if (config.explicitKeys().contains(key) && !configured.equals(effective)) {
-      warnings.add(warning(key, configured, effective, "quorate replication " + subcommand));
+      warnings.add(warning(key, configured, effective, "quorate " + subcommand));
     }
   }
 
@@ -195,9 +196,7 @@ public final class OverriddenSettingWarnings {
                   unit,
                   effective,
                   unit,
-                  replicator.commitPolicy().hasPrimary()
-                      ? "replication promote --node"
-                      : "leader transfer",
+                  replicator.commitPolicy().hasPrimary() ? "switchover" : "leader transfer",
                   name()));
     }
   }

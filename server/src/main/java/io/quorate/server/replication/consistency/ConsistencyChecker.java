@@ -277,7 +277,7 @@ public final class ConsistencyChecker implements AutoCloseable {
               .formatted(own.index(), tally.describeGroups(membership::nameOf)));
     } else if (majority.isPresent() && !majority.get().equals(own.root())) {
       builder.setDispute(
-          "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate replication promote), then replace the copy: quorate replication resync %2$s"
+          "since log index %d or earlier, the data of the leader %s differs from the majority's, and there is no automatic failover to another node. Make another node the leader (quorate switchover), then replace the copy: quorate replication resync %2$s"
               .formatted(own.index(), membership.nameOf(replicator.self())));
       builder.setLeaderDivergent(true);
     } else if (!tally.allEqual() && !canHalt) {

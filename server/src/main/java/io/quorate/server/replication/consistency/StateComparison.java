@@ -446,7 +446,7 @@ final class StateComparison {
     String notHalted =
         canHalt ? "" : String.join(", ", names(requested.stream().filter(this::isWrong)));
     if (!notHalted.isEmpty()) {
-      return "the data of %s is wrong (see quorate scrub --last). The node keeps running, because the remaining voters would not be a majority. If it is the leader, first make another node the leader (quorate replication promote); then replace the copy: quorate replication resync NODE"
+      return "the data of %s is wrong (see quorate scrub --last). The node keeps running, because the remaining voters would not be a majority. If it is the leader, first make another node the leader (quorate switchover); then replace the copy: quorate replication resync NODE"
           .formatted(notHalted);
     }
     return disputed.records() == 0

@@ -58,7 +58,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   static String chooseTarget(MemberStates states, PromotionRequest request, boolean elected) {
     if (request.getRecovery() && !states.latestInSyncSet().elected()) {
       throw RequestException.refused(
-          "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate replication promote` instead"
+          "recovery applies only to clusters that elect their leader, but this cluster has a fixed primary, %s; use `quorate failover` instead"
               .formatted(states.name(states.leader())));
     }
     String node = request.getNode();

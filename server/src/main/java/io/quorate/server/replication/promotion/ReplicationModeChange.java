@@ -91,7 +91,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
       throw RequestException.refused(
           before.elected()
               ? "the mode cannot be changed without a leader; see `quorate status`"
-              : "the mode cannot be changed while the primary %s is unreachable; restart it, or run `quorate replication promote --dry-run`"
+              : "the mode cannot be changed while the primary %s is unreachable; restart it, or run `quorate failover --dry-run`"
                   .formatted(states.name(states.leader())));
     }
   }
