@@ -56,7 +56,7 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT,…",
       description = {
-        "Node addresses. One reachable node is enough.",
+        "Node addresses, each with an optional http:// prefix. One reachable node is enough.",
         "Default: $" + ENDPOINTS_VARIABLE + " if set, otherwise the ports of a local cluster."
       })
   private @Nullable String endpoints;

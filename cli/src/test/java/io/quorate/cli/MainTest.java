@@ -212,4 +212,10 @@ class MainTest {
     assertFalse(CliResult.of("kv", "get", "-x", "a").err().contains("did you mean"));
     assertTrue(CliResult.of("repl", "status").err().contains("did you mean 'replication'?"));
   }
+
+  @Test
+  void endpointsHelpMentionsTheHttpPrefix() {
+    var result = CliResult.of("status", "--help");
+    assertTrue(result.out().replaceAll("\\s", "").contains("http://prefix"), result::toString);
+  }
 }
