@@ -92,7 +92,11 @@ public record DrillReport(
     if (measurements.audit().duplicated() > 0) {
       reasons.add(measurements.audit().duplicated() + " writes were applied more than once");
     }
-    if (!measurements.linearizable() && savedRollbackWrites() == 0) {
+    if (savedRollbackWrites() > 0) {
+      for (var violation : measurements.unexplainedViolations()) {
+        reasons.add("the rolled-back writes do not explain: " + violation);
+      }
+    } else if (!measurements.linearizable()) {
       reasons.add("the history is not linearizable, or the check was inconclusive");
     }
     if (faults.stream().anyMatch(InjectedFault::newLeader) && elections.isEmpty()) {

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -313,8 +314,10 @@ public final class DrillRun {
   private DrillReport report(long termBefore) throws IOException, InterruptedException {
     var probeKey = DrillWorkload.probeKey(prefix);
     var history = History.read(config.history());
-    var measurements = DrillMeasurements.of(history, probeKey, injectedFaults);
-    if (!replays.isEmpty()) checkRollbackFiles(history);
+    var rolledBack = new HashSet<WriteAudit.Put>();
+    for (var replay : replays) rolledBack.addAll(replay.puts());
+    var measurements = DrillMeasurements.of(history, probeKey, injectedFaults, rolledBack);
+    if (!replays.isEmpty()) checkRollbackFiles(history, rolledBack);
     return new DrillReport(
         config.drill(),
         config.seed(),
@@ -335,9 +338,7 @@ public final class DrillRun {
    * old primary saves the writes that it discards. The writes are compared individually, because
    * equal counts would not prove that the right writes were saved.
    */
-  private void checkRollbackFiles(History history) throws IOException {
-    var saved = new HashSet<WriteAudit.Put>();
-    for (var replay : replays) saved.addAll(replay.puts());
+  private void checkRollbackFiles(History history, Set<WriteAudit.Put> saved) {
     var unsaved = WriteAudit.lostExcluding(saved, history);
     if (unsaved > 0) {
       errors.add(unsaved + " acknowledged writes were lost and are not in any rollback file");

@@ -24,7 +24,7 @@ record RollbackReplayResult(Rollback rollback, int skipped) {
     var file = Path.of(rollback.file());
     var puts = new ArrayList<WriteAudit.Put>();
     for (var line : Files.isReadable(file) ? Files.readAllLines(file) : List.<String>of()) {
-      if (Json.parse(line) instanceof Map<?, ?> write) {
+      if (Json.parse(line) instanceof Map<?, ?> write && write.get("value") != null) {
         puts.add(new WriteAudit.Put(write.get("key"), write.get("value")));
       }
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,7 +18,7 @@ class DrillMeasurementsTest {
 
   private DrillMeasurements measure(InjectedFault... faults) {
     return DrillMeasurements.of(
-        history.writeTo(directory.resolve("h.jsonl")), Histories.PROBE, List.of(faults));
+        history.writeTo(directory.resolve("h.jsonl")), Histories.PROBE, List.of(faults), Set.of());
   }
 
   private static InjectedFault leaderFaultAt(long ms) {

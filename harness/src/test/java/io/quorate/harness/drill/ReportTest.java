@@ -6,16 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Election;
+import io.quorate.client.Rollback;
 import io.quorate.json.Json;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +30,8 @@ class ReportTest {
 
   @TempDir private Path directory;
   private final Histories history = new Histories();
+  private final Set<WriteAudit.Put> rolledBack = new HashSet<>();
+  private final List<RollbackReplayResult> replays = new ArrayList<>();
 
   private DrillReport report(long maxGapMs, List<String> errors) {
     history.ok(1, "n1", 950, 990).ok(2, "n2", 1_001, 1_300).ok(3, "n2", 1_301, 1_310);
@@ -49,11 +55,38 @@ class ReportTest {
         List.of(1_305_000_000L),
         List.of(election),
         DrillMeasurements.of(
-            history.writeTo(directory.resolve("h.jsonl")), Histories.PROBE, faults),
+            history.writeTo(directory.resolve("h.jsonl")), Histories.PROBE, faults, rolledBack),
         Histories.PROBE,
         directory.resolve("h.jsonl"),
-        List.of(),
+        replays,
         errors);
+  }
+
+  /** Records a write to {@code d/r1} that is read and then rolled back, and the next write. */
+  private void rollBackAWrite() {
+    history.ok("d/r1", "a", 1, "n1", 0, 10).ok("d/r1", "lost", 2, "n1", 20, 30);
+    history.read("d/r1", "lost", 2, 40, 50).read("d/r1", "a", 1, 1_400, 1_410);
+    history.ok("d/r1", "b", 2, "n2", 1_420, 1_430);
+    rolledBack.add(new WriteAudit.Put("d/r1", "lost"));
+    var rollback = new Rollback("r", "n1", "", 1, 2, 9, NOON, 1, 1, 0, 0, false, true, "");
+    replays.add(new RollbackReplayResult(rollback, 0));
+  }
+
+  @Test
+  void excusesViolationsThatARolledBackWriteCaused() {
+    rollBackAWrite();
+    history.read("d/r1", "b", 2, 1_440, 1_450);
+    var report = report(5_000, List.of());
+    assertFalse(report.measurements().linearizable());
+    assertEquals(List.of(), report.reasons());
+  }
+
+  @Test
+  void failsOnAnotherViolationOfAKeyWithARolledBackWrite() {
+    rollBackAWrite();
+    history.read("d/r1", "a", 1, 1_440, 1_450).read("d/r1", "b", 2, 1_460, 1_470);
+    var reasons = report(5_000, List.of()).reasons().toString();
+    assertTrue(reasons.contains("do not explain: stale-read of key d/r1"), reasons);
   }
 
   @Test
