@@ -60,6 +60,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private String flapping = "";
   private String lagging = "";
   private String region = "";
+  private String standby = "";
   private volatile String drained = "";
   private boolean unknownRisk;
   private boolean appointedPrimary;
@@ -145,6 +146,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     region = name;
   }
 
+  /** Gives a node the read weight 0. */
+  public synchronized void makeStandby(String node) {
+    standby = node;
+  }
+
   /** Simulates an unreachable follower. */
   public synchronized void disconnect(String node) {
     down = node;
@@ -210,6 +216,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setLagEntries(i)
               .setLagMs(i == 0 ? 0 : 12)
               .setRegion(i == 2 ? region : "")
+              .setReadWeight(name.equals(standby) ? 0 : 1)
               .setDataBytes(3 << 19)
               .setVersion("0.1.0"));
     }

@@ -18,6 +18,8 @@ import java.util.OptionalLong;
  * @param id the UUID of the node's data directory
  * @param addresses the addresses on which the node listens
  * @param region the node's region; empty if none is configured
+ * @param readWeight the node's relative share of load-balanced reads; 0 for a standby, and 1 if the
+ *     node is unreachable
  * @param version the node's software version; empty if the node is unreachable
  * @param role the node's current role
  * @param voter whether the node votes in elections
@@ -36,6 +38,7 @@ public record NodeStatus(
     String id,
     Addresses addresses,
     Optional<String> region,
+    int readWeight,
     Optional<String> version,
     Role role,
     boolean voter,
@@ -50,6 +53,15 @@ public record NodeStatus(
   /** {@return the address on which the node serves clients, {@code host:port}} */
   public String address() {
     return addresses.grpc();
+  }
+
+  /**
+   * Returns whether clients send load-balanced reads to the node.
+   *
+   * @return false if the node is a standby or a witness, or lags too far behind
+   */
+  public boolean receivesReads() {
+    return readWeight > 0 && progress.servesReads();
   }
 
   /** The role of a node in the cluster. */
@@ -192,7 +204,8 @@ public record NodeStatus(
    *     unknown or if it is not catching up
    * @param lastContact the time at which the leader last heard from the replica; empty if there has
    *     been no contact since it became the leader
-   * @param servesReads whether clients should read from the node; false if it lags too far behind
+   * @param servesReads whether the node's data is recent enough for reads; see also {@link
+   *     NodeStatus#receivesReads}
    */
   public record Progress(
       ReplicaState state,

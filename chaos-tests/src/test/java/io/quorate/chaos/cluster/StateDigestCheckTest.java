@@ -64,6 +64,7 @@ class StateDigestCheckTest {
         "",
         new NodeStatus.Addresses("", Optional.empty(), Optional.empty()),
         Optional.empty(),
+        1,
         Optional.empty(),
         NodeStatus.Role.FOLLOWER,
         true,

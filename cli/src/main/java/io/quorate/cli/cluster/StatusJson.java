@@ -106,6 +106,6 @@ final class StatusJson {
         .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
         .add("log_bytes_sent", traffic.logBytesSent())
         .add("checkpoint_bytes", traffic.lastCheckpointBytes())
-        .add("serves_reads", progress.servesReads());
+        .add("serves_reads", node.receivesReads());
   }
 }

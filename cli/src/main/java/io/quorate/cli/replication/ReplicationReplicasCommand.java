@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
     description = {
       "Lists the replicas with their state, lag and estimated time to catch up.",
       "The state is connected, syncing, lagging or disconnected. A replica that lags too far behind"
-          + " receives no reads."
+          + " or has reads.weight 0 receives no reads."
     },
     footer = {
       "",
@@ -66,7 +66,7 @@ final class ReplicationReplicasCommand extends ClientCommand {
         .add("address", replica.address())
         .add("status", capitalize(progress.state()))
         .add("reachable", replica.reachable())
-        .add("serves_reads", progress.servesReads())
+        .add("serves_reads", replica.receivesReads())
         .add("lag_ms", progress.lag().time().map(Duration::toMillis))
         .add("lag_operations", progress.lag().operations())
         .add("lag_bytes", progress.lag().bytes())
@@ -87,7 +87,7 @@ final class ReplicationReplicasCommand extends ClientCommand {
       table.row(
           replica.name(),
           capitalize(progress.state()) + (replica.reachable() ? "" : ", unreachable"),
-          replica.reachable() && progress.servesReads() ? "yes" : "no",
+          replica.reachable() && replica.receivesReads() ? "yes" : "no",
           format(progress.lag().time()),
           format(progress.lag().operations()),
           format(progress.lag().bytes()),

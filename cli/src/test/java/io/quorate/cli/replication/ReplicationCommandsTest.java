@@ -100,4 +100,13 @@ class ReplicationCommandsTest {
     assertEquals(ExitCode.USAGE, result.code());
     assertTrue(result.err().contains("--role"), result::toString);
   }
+
+  @Test
+  void aStandbyReceivesNoReads() {
+    cluster.admin().makeStandby("n3");
+    var table = cluster.run("replication", "replicas").out();
+    assertTrue(table.matches("(?s).*n2 +Connected +yes .*n3 +Connected +no .*"), table);
+    var json = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
+    assertEquals("false", String.valueOf(json.get("replicas.1.serves_reads")));
+  }
 }

@@ -110,6 +110,7 @@ public final class StatusDecoder {
         node.getNodeId(),
         new NodeStatus.Addresses(node.getAddress(), text(node.getRaft()), text(node.getHttp())),
         text(node.getRegion()),
+        node.hasReadWeight() ? node.getReadWeight() : 1,
         text(node.getVersion()),
         constant(node.getRole(), NodeStatus.Role.UNKNOWN),
         node.getVoter(),

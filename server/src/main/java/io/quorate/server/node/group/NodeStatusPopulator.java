@@ -32,6 +32,7 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
               + PromotionCoordinator.WITNESS_ADVICE);
     }
     status.setRegion(core.config.node().region()).setPriority(core.config.election().priority());
+    status.setReadWeight(core.config.reads().weight());
     Optional<String> appendObstacle = replicator.appendBlockedReason();
     status.setCannotAppend(appendObstacle.isPresent());
     Optional<String> halted = Optional.ofNullable(core.state.haltReason());
