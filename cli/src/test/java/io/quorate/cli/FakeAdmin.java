@@ -321,6 +321,11 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
+  public void setReplicationMode(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    respond(reply, PromotionReply.newBuilder().setMessage("mode " + request.getMode()).build());
+  }
+
+  @Override
   public void removeNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
     if (!request.getForce()) {
       reject(reply, ErrorCode.REFUSED, "removing " + request.getNode() + " leaves no quorum");

@@ -163,14 +163,14 @@ public interface Replication {
 
   /**
    * Changes the replication mode of the running cluster, and keeps its sync quorum. See {@link
-   * #setMode(String, int, DataLoss)} for details.
+   * #setMode(ReplicationMode, int, DataLoss)} for details.
    *
-   * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
+   * @param mode {@code ASYNC}, {@code SEMI_SYNC} or {@code SYNC}
    * @return the result, including the primary and the new epoch number
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
-  default PromotionResult setMode(String mode) {
+  default PromotionResult setMode(ReplicationMode mode) {
     return setMode(mode, 0, DataLoss.REJECT);
   }
 
@@ -180,18 +180,19 @@ public interface Replication {
    * <p>Writes pause briefly during the change, as they do during a planned promotion. The mode
    * survives restarts and promotions, and overrides {@code replication.mode} on every node.
    *
-   * @param mode {@code "async"}, {@code "semi-sync"} or {@code "sync"}
+   * @param mode {@code ASYNC}, {@code SEMI_SYNC} or {@code SYNC}
    * @param syncQuorum the number of replicas that must store each write in sync mode, 1 to 30; 0
    *     keeps the current quorum if the mode is already sync, and otherwise means 1
    * @param dataLoss whether to proceed even though an unreachable replica may have been promoted in
    *     the meantime
    * @return the result, including the primary and the new epoch number
-   * @throws InvalidArgumentException if the mode or the quorum is invalid
+   * @throws IllegalArgumentException if the mode is {@code CONSENSUS} or {@code UNKNOWN}
+   * @throws InvalidArgumentException if the quorum is invalid
    * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
    *     cluster is in consensus mode; nothing has changed
    * @throws UnavailableException with an unknown outcome if the change stopped halfway
    */
-  PromotionResult setMode(String mode, int syncQuorum, DataLoss dataLoss);
+  PromotionResult setMode(ReplicationMode mode, int syncQuorum, DataLoss dataLoss);
 
   /**
    * Lists the sets of rolled-back writes that the reachable members have saved.

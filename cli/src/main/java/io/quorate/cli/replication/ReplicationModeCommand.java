@@ -4,6 +4,7 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReplicationMode;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -48,9 +49,17 @@ final class ReplicationModeCommand extends ClientCommand {
       throw usage("--sync-quorum must be at least 1; found " + syncQuorum);
     }
     var quorum = syncQuorum == null ? 0 : syncQuorum;
-    PromotionOutput.print(
-        output(),
-        client.replication().setMode(mode, quorum, acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT));
+    var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
+    PromotionOutput.print(output(), client.replication().setMode(parseMode(), quorum, dataLoss));
     return ExitCode.OK;
+  }
+
+  private ReplicationMode parseMode() {
+    return switch (mode) {
+      case "async" -> ReplicationMode.ASYNC;
+      case "semi-sync" -> ReplicationMode.SEMI_SYNC;
+      case "sync" -> ReplicationMode.SYNC;
+      default -> throw usage("mode must be async, semi-sync or sync; found \"" + mode + "\"");
+    };
   }
 }

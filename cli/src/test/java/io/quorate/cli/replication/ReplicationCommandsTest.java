@@ -1,11 +1,15 @@
 package io.quorate.cli.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.ReplicationMode;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -108,5 +112,18 @@ class ReplicationCommandsTest {
     assertTrue(table.matches("(?s).*n2 +Connected +yes .*n3 +Connected +no .*"), table);
     var json = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
     assertEquals("false", String.valueOf(json.get("replicas.1.serves_reads")));
+  }
+
+  @Test
+  void onlyPrimaryReplicaModesCanBeSet() {
+    for (var mode : List.of("async", "semi-sync", "sync")) {
+      assertEquals("mode " + mode + ".\n", cluster.run("replication", "mode", mode).out());
+    }
+    assertEquals(ExitCode.USAGE, cluster.run("replication", "mode", "consensus").code());
+    try (var client = QuorateClient.builder().endpoints(cluster.address(0)).build()) {
+      assertThrows(
+          IllegalArgumentException.class,
+          () -> client.replication().setMode(ReplicationMode.CONSENSUS));
+    }
   }
 }

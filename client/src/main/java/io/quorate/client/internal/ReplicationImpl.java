@@ -5,6 +5,7 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Replication;
+import io.quorate.client.ReplicationMode;
 import io.quorate.client.ReplicationSettings;
 import io.quorate.client.ReplicationStats;
 import io.quorate.client.ReplicationStatus;
@@ -100,11 +101,14 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
   }
 
   @Override
-  public PromotionResult setMode(String mode, int syncQuorum, DataLoss dataLoss) {
+  public PromotionResult setMode(ReplicationMode mode, int syncQuorum, DataLoss dataLoss) {
+    if (mode == ReplicationMode.CONSENSUS || mode == ReplicationMode.UNKNOWN) {
+      throw new IllegalArgumentException("mode must be async, semi-sync or sync; found " + mode);
+    }
     return new PromotionRequestSender(unary, timeout, ClusterGrpc.getSetReplicationModeMethod())
         .send(
             PromotionRequest.newBuilder()
-                .setMode(mode)
+                .setMode(mode.toString())
                 .setSyncQuorum(syncQuorum)
                 .setAcceptLoss(dataLoss == DataLoss.ACCEPT)
                 .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)));
