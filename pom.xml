@@ -20,6 +20,7 @@
     <module>bom</module>
     <module>proto</module>
     <module>history</module>
+    <module>tls</module>
     <module>client</module>
     <module>checker</module>
     <module>ratis-statemachine</module>
@@ -92,6 +93,11 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-tls</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-ratis-statemachine</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -150,6 +156,14 @@
         <version>33.6.0-jre</version>
       </dependency>
 
+      <!-- Parses PEM files and issues certificates. -->
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>1.87</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <!-- JSON support in the client. gRPC already depends on Gson. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>

@@ -22,6 +22,10 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-proto</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-tls</artifactId>
+    </dependency>
     <!-- Needed for history recording. This module has no dependencies of its own. -->
     <dependency>
       <groupId>io.quorate</groupId>
