@@ -40,6 +40,8 @@ public abstract sealed class QuorateException extends RuntimeException
         TooLargeException,
         UnavailableException,
         WriteLostException,
+        UnauthenticatedException,
+        PermissionDeniedException,
         WrongClusterException {
   private static final long serialVersionUID = 1;
 

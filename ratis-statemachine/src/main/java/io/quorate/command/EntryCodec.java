@@ -110,7 +110,7 @@ public final class EntryCodec {
       case CONFIGURE -> ClusterCodec.decode(wire.getConfigure());
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
-      case KIND_NOT_SET ->
+      case AUTH_CHANGE, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

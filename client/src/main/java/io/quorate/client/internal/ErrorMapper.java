@@ -18,12 +18,14 @@ import io.quorate.client.NotLeaderException;
 import io.quorate.client.OutcomeUnknownException;
 import io.quorate.client.OverloadedException;
 import io.quorate.client.PageExpiredException;
+import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.StalenessNotMetException;
 import io.quorate.client.TooLargeException;
+import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnavailableException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteLostException;
@@ -83,6 +85,8 @@ final class ErrorMapper {
       case DISK_FULL -> new DiskFullException(failure);
       case INTERNAL -> new InternalException(failure);
       case WRONG_CLUSTER -> new WrongClusterException(failure);
+      case UNAUTHENTICATED -> new UnauthenticatedException(failure);
+      case PERMISSION_DENIED -> new PermissionDeniedException(failure);
       case CANCELLED -> new CancelledException(failure);
     };
   }
@@ -134,7 +138,9 @@ final class ErrorMapper {
           ALREADY_EXISTS,
           REFUSED,
           DISK_FULL,
-          WRONG_CLUSTER ->
+          WRONG_CLUSTER,
+          UNAUTHENTICATED,
+          PERMISSION_DENIED ->
           Outcome.NOT_APPLIED;
       case CONCERN_NOT_MET -> Outcome.APPLIED;
       default -> Outcome.UNKNOWN;

@@ -1,0 +1,15 @@
+package io.quorate.client;
+
+/** Indicates that the authenticated user lacks a permission that the request needs. */
+public final class PermissionDeniedException extends QuorateException {
+  private static final long serialVersionUID = 1;
+
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public PermissionDeniedException(ErrorDetails details) {
+    super(details);
+  }
+}

@@ -1,0 +1,17 @@
+package io.quorate.client;
+
+/**
+ * Indicates that the client presented no credentials, or that they are unknown, expired or revoked.
+ */
+public final class UnauthenticatedException extends QuorateException {
+  private static final long serialVersionUID = 1;
+
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public UnauthenticatedException(ErrorDetails details) {
+    super(details);
+  }
+}
