@@ -6,8 +6,20 @@ package io.quorate.server.api;
  * @param name the name that the client supplied, or its address if it supplied none. A forwarded
  *     request keeps the original client's name if that is known, and otherwise has the name of the
  *     forwarding node
+ * @param credentials the proof of identity that the transport received
+ * @param principal the verified identity, once the request has been authorized
  */
-public record Caller(Origin origin, String name) {
+public record Caller(Origin origin, String name, Credentials credentials, Principal principal) {
+  /** Creates a caller that has not been authorized yet. */
+  public Caller(Origin origin, String name, Credentials credentials) {
+    this(origin, name, credentials, Principal.NONE);
+  }
+
+  /** Creates a caller that connected without TLS and presented no credentials. */
+  public Caller(Origin origin, String name) {
+    this(origin, name, Credentials.PLAINTEXT);
+  }
+
   /** The source of a request: a client, another node that forwards it, or this node itself. */
   public enum Origin {
     CLIENT,
@@ -15,7 +27,7 @@ public record Caller(Origin origin, String name) {
     SELF
   }
 
-  public static final Caller SELF = new Caller(Origin.SELF, "this node");
+  public static final Caller SELF = new Caller(Origin.SELF, "this node", Credentials.LOCAL);
 
   /**
    * Returns whether another node forwarded the request. Such a request is never forwarded again,
@@ -23,5 +35,10 @@ public record Caller(Origin origin, String name) {
    */
   public boolean isNode() {
     return origin == Origin.NODE;
+  }
+
+  /** Returns this caller with its verified identity. */
+  public Caller authorizedAs(Principal verified) {
+    return new Caller(origin, name, credentials, verified);
   }
 }

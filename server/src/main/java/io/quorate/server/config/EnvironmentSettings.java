@@ -16,7 +16,14 @@ final class EnvironmentSettings {
    * The {@code QUORATE_} variables that configure the CLI, the launcher or the tests rather than a
    * node.
    */
-  static final Set<String> NOT_SETTINGS = Set.of("QUORATE_ENDPOINTS", "QUORATE_JVM_OPTS");
+  static final Set<String> NOT_SETTINGS =
+      Set.of(
+          "QUORATE_ENDPOINTS",
+          "QUORATE_JVM_OPTS",
+          "QUORATE_CACERT",
+          "QUORATE_CLIENT_CERT",
+          "QUORATE_CLIENT_KEY",
+          "QUORATE_TOKEN_FILE");
 
   /**
    * Matches the variables that Kubernetes and container links inject for a service whose name

@@ -44,6 +44,9 @@ public record NodeConfig(
     Session session,
     Backup backup,
     Election election,
+    Tls tls,
+    Auth auth,
+    Audit audit,
     List<String> warnings,
     Set<String> explicitKeys,
     ConfigSources sources) {
@@ -213,6 +216,29 @@ public record NodeConfig(
   public record Election(
       Duration transferTimeout, boolean fastFailover, int priority, boolean warmUp) {}
 
+  /** The TLS mode and files. The peer files default to the main ones. */
+  public record Tls(
+      TlsMode mode,
+      Optional<Path> cert,
+      Optional<Path> key,
+      Optional<Path> ca,
+      Optional<Path> peerCert,
+      Optional<Path> peerKey,
+      Optional<Path> peerCa,
+      Duration reloadInterval) {}
+
+  /**
+   * The access control settings of this node.
+   *
+   * @param required whether access control is enforced regardless of the replicated policy
+   * @param requestsPerSecond the default rate limit of a user; 0 means no limit
+   * @param maxStreams the default concurrency limit of a user; 0 means no limit
+   */
+  public record Auth(boolean required, int requestsPerSecond, int maxStreams) {}
+
+  /** The audit log's file, and the size at which it is rotated. */
+  public record Audit(Path path, long maxBytes) {}
+
   public NodeConfig {
     members = List.copyOf(members);
     warnings = List.copyOf(warnings);
@@ -327,6 +353,21 @@ public record NodeConfig(
             settings.get(SettingCatalog.FAST_FAILOVER),
             settings.get(SettingCatalog.ELECTION_PRIORITY),
             settings.get(SettingCatalog.WARM_UP)),
+        new Tls(
+            settings.get(SettingCatalog.TLS_MODE),
+            settings.get(SettingCatalog.TLS_CERT),
+            settings.get(SettingCatalog.TLS_KEY),
+            settings.get(SettingCatalog.TLS_CA),
+            settings.get(SettingCatalog.TLS_PEER_CERT),
+            settings.get(SettingCatalog.TLS_PEER_KEY),
+            settings.get(SettingCatalog.TLS_PEER_CA),
+            settings.get(SettingCatalog.TLS_RELOAD_INTERVAL)),
+        new Auth(
+            settings.get(SettingCatalog.AUTH_REQUIRED),
+            settings.get(SettingCatalog.AUTH_REQUESTS_PER_SECOND),
+            settings.get(SettingCatalog.AUTH_MAX_STREAMS)),
+        new Audit(
+            settings.get(SettingCatalog.AUDIT_PATH), settings.get(SettingCatalog.AUDIT_MAX_BYTES)),
         settings.warnings(),
         settings.explicit(),
         sources);

@@ -62,6 +62,13 @@ final class SettingTypes {
       new SettingType<>("", Path::of, (Path path) -> path.toAbsolutePath().normalize().toString())
           .where("a path", path -> !path.toString().isBlank());
 
+  /** The type of settings that hold a path. An empty string means that the setting is unset. */
+  static final SettingType<Optional<Path>> OPTIONAL_PATH =
+      new SettingType<>(
+          "a path",
+          text -> text.isBlank() ? Optional.empty() : Optional.of(Path.of(text)),
+          path -> path.map(PATH.print()).orElse(""));
+
   static final SettingType<Boolean> BOOLEAN =
       new SettingType<>(
           "true or false",

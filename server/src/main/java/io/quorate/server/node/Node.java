@@ -31,6 +31,7 @@ import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
@@ -46,6 +47,7 @@ import io.quorate.server.transport.rpc.GroupScopedChannels;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.store.DurableFiles;
+import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,6 +74,7 @@ public final class Node implements AutoCloseable {
   private final UnaryOperator<KvApi> kvDecorator;
   private final CloseableStack resources = new CloseableStack();
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
+  private final TransportSecurity security;
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final DiscoveryService hello;
@@ -111,6 +114,7 @@ public final class Node implements AutoCloseable {
     try (var _ = fatalErrors.enter()) {
       this.config = config;
       this.kvDecorator = kvDecorator;
+      this.security = loadCertificates(config);
       this.directory =
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
@@ -142,7 +146,8 @@ public final class Node implements AutoCloseable {
               config.listen().grpcPort(),
               config.limits().messageBytes(),
               errors,
-              serving::notServingMessage);
+              serving::notServingMessage,
+              security);
       grpc.add(nodes);
       this.http =
           new HttpServer(
@@ -155,6 +160,14 @@ public final class Node implements AutoCloseable {
               admin.configurator::configure,
               admin::promote);
       this.backups = new BackupScheduler(config.backup(), serving::backupTurn);
+    }
+  }
+
+  private static TransportSecurity loadCertificates(NodeConfig config) {
+    try {
+      return TransportSecurity.load(config);
+    } catch (TlsConfigException e) {
+      throw StartupException.misconfigured(String.valueOf(e.getMessage()));
     }
   }
 
@@ -190,6 +203,10 @@ public final class Node implements AutoCloseable {
   public void listen() throws IOException {
     RaftPortCheck.check(config.listen());
     grpc.start();
+    if (security.mode().acceptsTls()) {
+      resources.add(
+          new PeriodicTask("quorate-tls-reload", config.tls().reloadInterval(), security::poll));
+    }
     // Client requests have completed by the time this runs. Peer connections never close on their
     // own, so a longer grace period would not help.
     resources.add(() -> grpc.stop(Duration.ofMillis(100)));
@@ -263,6 +280,7 @@ public final class Node implements AutoCloseable {
     NodeContext context =
         new NodeContext(
             config,
+            security,
             profile,
             directory,
             disk,

@@ -31,6 +31,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -252,7 +253,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private static RequestContext requestContext(
       int timeoutMs, boolean forwarded, String requestedBy) {
-    String name = requestedBy.isEmpty() ? RemoteAddressInterceptor.current() : requestedBy;
+    String name = requestedBy.isEmpty() ? CallerInterceptor.caller().name() : requestedBy;
     return new RequestContext(
         Deadline.ofRequest(timeoutMs),
         new Caller(forwarded ? Caller.Origin.NODE : Caller.Origin.CLIENT, name));

@@ -12,7 +12,9 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
+import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
@@ -64,7 +66,13 @@ public final class GrpcServer {
    * @param messageBytes the maximum size of a client message, in bytes
    */
   public GrpcServer(String host, int port, int messageBytes, GrpcErrorMapper errors) {
-    this(host, port, messageBytes, errors, () -> "this node is starting");
+    this(
+        host,
+        port,
+        messageBytes,
+        errors,
+        () -> "this node is starting",
+        TransportSecurity.DISABLED);
   }
 
   /**
@@ -76,7 +84,8 @@ public final class GrpcServer {
       int port,
       int messageBytes,
       GrpcErrorMapper errors,
-      Supplier<String> unavailableReason) {
+      Supplier<String> unavailableReason,
+      TransportSecurity security) {
     this.host = host;
     this.port = port;
     this.registry = new ServiceRegistry(errors, unavailableReason);
@@ -86,8 +95,9 @@ public final class GrpcServer {
             .protocolNegotiator(new ConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
-            .intercept(new RemoteAddressInterceptor())
+            // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
+            .intercept(new CallerInterceptor(security))
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())
             .executor(Runnable::run)

@@ -17,7 +17,6 @@ import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -25,6 +24,7 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -107,7 +107,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
         new KvStream(
             (ServerCallStreamObserver<ServerFrame>) frames,
             AsyncCalls.eventLoop(),
-            caller(),
+            CallerInterceptor.caller(),
             writes,
             reads,
             topology,
@@ -160,12 +160,8 @@ public final class KvService implements NonBlockingService, AutoCloseable {
         remainingNanos < requested.remaining().toNanos()
             ? Deadline.after(Duration.ofNanos(remainingNanos))
             : requested,
-        caller(),
+        CallerInterceptor.caller(),
         memory);
-  }
-
-  private static Caller caller() {
-    return new Caller(Caller.Origin.CLIENT, RemoteAddressInterceptor.current());
   }
 
   /**

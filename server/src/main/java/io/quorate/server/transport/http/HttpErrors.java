@@ -67,6 +67,8 @@ final class HttpErrors {
       case INTERNAL, ERROR_CODE_UNSPECIFIED, UNRECOGNIZED, DATA_CORRUPT -> 500;
       case TIMEOUT, CONCERN_NOT_MET, LEADERSHIP_LOST -> 504;
       case INVALID_ARGUMENT -> 400;
+      case UNAUTHENTICATED -> 401;
+      case PERMISSION_DENIED -> 403;
       case NOT_FOUND -> 404;
       case TOO_LARGE -> 413;
       case PRECONDITION_FAILED -> 412;

@@ -143,6 +143,8 @@ public final class GrpcErrorMapper {
       case WRITE_LOST, DATA_CORRUPT -> Status.Code.DATA_LOSS;
       case INVALID_ARGUMENT, TOO_LARGE -> Status.Code.INVALID_ARGUMENT;
       case NOT_FOUND -> Status.Code.NOT_FOUND;
+      case UNAUTHENTICATED -> Status.Code.UNAUTHENTICATED;
+      case PERMISSION_DENIED -> Status.Code.PERMISSION_DENIED;
       case ALREADY_EXISTS -> Status.Code.ALREADY_EXISTS;
       case INTERNAL, ERROR_CODE_UNSPECIFIED, UNRECOGNIZED -> Status.Code.INTERNAL;
     };

@@ -1,0 +1,273 @@
+package io.quorate.server.security;
+
+import io.quorate.server.api.Credentials;
+import io.quorate.server.config.InitialMember;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.tls.Certificates;
+import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.TlsConfigException;
+import io.quorate.tls.TrustAnchors;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * One checked set of a node's certificates, keys and CAs. A reload creates a new instance, so
+ * transports can cache their TLS contexts by instance. Immutable.
+ */
+public final class NodeCertificates {
+  /** The key exchange name that makes the JDK require only the digitalSignature key usage. */
+  private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
+
+  private final CertifiedKey server;
+  private final CertifiedKey peer;
+  private final TrustAnchors clientCa;
+  private final TrustAnchors peerCa;
+  private final X509ExtendedTrustManager clientTrust;
+  private final X509ExtendedTrustManager peerTrust;
+  private final boolean publiclyIssued;
+
+  private NodeCertificates(
+      CertifiedKey server, CertifiedKey peer, TrustAnchors clientCa, TrustAnchors peerCa) {
+    this.server = server;
+    this.peer = peer;
+    this.clientCa = clientCa;
+    this.peerCa = peerCa;
+    this.clientTrust = clientCa.trustManager();
+    this.peerTrust = peerCa.trustManager();
+    this.publiclyIssued =
+        rejection(clientCa.and(peerCa).trustManager(), server.chain(), true).isPresent();
+  }
+
+  /**
+   * Reads and checks the files that the configuration names.
+   *
+   * @throws TlsConfigException if a check fails; the message names the check and the file
+   */
+  static NodeCertificates load(NodeConfig config) {
+    NodeConfig.Tls files = config.tls();
+    Path serverFile = files.cert().orElseThrow();
+    Path peerFile = files.peerCert().orElse(serverFile);
+    CertifiedKey server = CertifiedKey.load(serverFile, files.key().orElseThrow());
+    CertifiedKey peer = CertifiedKey.load(peerFile, files.peerKey().or(files::key).orElseThrow());
+    TrustAnchors clientCa =
+        files.ca().map(TrustAnchors::load).orElseGet(() -> root(server, serverFile, "tls.ca_path"));
+    TrustAnchors peerCa =
+        files
+            .peerCa()
+            .map(TrustAnchors::load)
+            .orElseGet(() -> root(peer, peerFile, "tls.peer_ca_path"));
+    checkServes(server.certificate(), serverFile, config.advertiseHost());
+    checkServes(peer.certificate(), peerFile, config.advertiseHost());
+    var loaded = new NodeCertificates(server, peer, clientCa, peerCa);
+    if (loaded.publiclyIssued) {
+      checkTrusted(
+          rejection(loaded.dialAnchors().trustManager(), server.chain(), true),
+          server,
+          serverFile,
+          files.ca());
+    }
+    loaded.checkPeer(config, peerFile);
+    return loaded;
+  }
+
+  /**
+   * Returns the self-signed certificate that ends a chain. An intermediate CA is never trusted
+   * implicitly, because a public CA's would admit the certificates of strangers.
+   */
+  private static TrustAnchors root(CertifiedKey pair, Path file, String setting) {
+    X509Certificate last = pair.chain().getLast();
+    if (!last.getSubjectX500Principal().equals(last.getIssuerX500Principal())) {
+      throw new TlsConfigException(
+          "%s does not end with a self-signed certificate; set %s to the certificate of its CA (%s)"
+              .formatted(file, setting, last.getIssuerX500Principal()));
+    }
+    return new TrustAnchors(List.of(last));
+  }
+
+  private static void checkServes(X509Certificate certificate, Path file, String host) {
+    Instant now = Instant.now();
+    Instant start = certificate.getNotBefore().toInstant();
+    Instant end = certificate.getNotAfter().toInstant();
+    if (now.isAfter(end)) {
+      throw invalid(file, "expired at " + end + "; renew it");
+    }
+    if (now.isBefore(start)) {
+      throw invalid(file, "is not valid until " + start + "; check this machine's clock");
+    }
+    if (!Certificates.allowsServerAuth(certificate)) {
+      throw invalid(
+          file, "does not allow serverAuth in its extended key usage; use a node certificate");
+    }
+    if (!Certificates.coversHost(certificate, host)) {
+      throw invalid(
+          file,
+          "does not name this node's host %s in its subject alternative names %s; add the host, or change advertise_host"
+              .formatted(host, Certificates.hosts(certificate)));
+    }
+  }
+
+  private void checkPeer(NodeConfig config, Path file) {
+    X509Certificate certificate = peer.certificate();
+    if (!Certificates.allowsClientAuth(certificate)) {
+      throw invalid(
+          file,
+          "does not allow clientAuth in its extended key usage, which a node needs to connect to"
+              + " other nodes; add it, or set tls.peer_cert_path and tls.peer_key_path to a"
+              + " separate pair");
+    }
+    checkTrusted(
+        rejection(peerTrust, peer.chain(), false)
+            .or(() -> rejection(peerTrust, peer.chain(), true)),
+        peer,
+        file,
+        config.tls().peerCa());
+    List<String> members = config.members().stream().map(InitialMember::name).toList();
+    if (!isFor(certificate, config.node().name(), config.advertiseHost(), members::contains)) {
+      throw invalid(
+          file,
+          "was issued to node %s, but node.name is %s; use this node's own certificate"
+              .formatted(nameOf(certificate), config.node().name()));
+    }
+  }
+
+  private static void checkTrusted(
+      Optional<String> rejection, CertifiedKey pair, Path file, Optional<Path> ca) {
+    if (rejection.isPresent()) {
+      throw invalid(
+          file,
+          "is not trusted by %s: %s. Its chain ends with the issuer %s"
+              .formatted(
+                  ca.map(caFile -> "the CAs in " + caFile)
+                      .orElse("the last certificate in that file"),
+                  rejection.get(),
+                  pair.chain().getLast().getIssuerX500Principal()));
+    }
+  }
+
+  private static TlsConfigException invalid(Path file, String problem) {
+    return new TlsConfigException("the certificate in " + file + " " + problem);
+  }
+
+  /** Returns why a chain is not valid now for a server or a client, or empty if it is valid. */
+  private static Optional<String> rejection(
+      X509ExtendedTrustManager trust, List<X509Certificate> chain, boolean asServer) {
+    X509Certificate[] certificates = chain.toArray(X509Certificate[]::new);
+    try {
+      // The JDK does not check the dates of a certificate that is itself a trust anchor.
+      certificates[0].checkValidity();
+      if (asServer) {
+        trust.checkServerTrusted(certificates, ANY_KEY_EXCHANGE);
+      } else {
+        trust.checkClientTrusted(certificates, ANY_KEY_EXCHANGE);
+      }
+      return Optional.empty();
+    } catch (CertificateException e) {
+      Throwable cause = e;
+      while (cause.getCause() != null) {
+        cause = cause.getCause();
+      }
+      return Optional.of(String.valueOf(cause.getMessage()));
+    }
+  }
+
+  /** Returns the pair that the gRPC and HTTP ports present. */
+  public CertifiedKey server() {
+    return server;
+  }
+
+  /** Returns the pair that the Raft port presents, and that this node uses to connect to others. */
+  public CertifiedKey peer() {
+    return peer;
+  }
+
+  public TrustAnchors clientCa() {
+    return clientCa;
+  }
+
+  public TrustAnchors peerCa() {
+    return peerCa;
+  }
+
+  /** Returns the CAs whose certificates the gRPC and HTTP ports accept in a handshake. */
+  public TrustAnchors acceptAnchors() {
+    return clientCa.and(peerCa);
+  }
+
+  /** Returns the CAs with which this node verifies the gRPC port of another node. */
+  public TrustAnchors dialAnchors() {
+    return publiclyIssued ? acceptAnchors().and(TrustAnchors.system()) : acceptAnchors();
+  }
+
+  /** Returns whether a key or CA of this set works only with the JDK's TLS provider. */
+  public boolean needJdkProvider() {
+    return Certificates.needJdkProvider(server.chain())
+        || Certificates.needJdkProvider(peer.chain())
+        || Certificates.needJdkProvider(acceptAnchors().certificates());
+  }
+
+  /**
+   * Returns whether any server certificate from the client CA can act as a node, because the
+   * subject of this node's certificate has no attribute to compare.
+   */
+  boolean admitsAnyServerAsNode() {
+    return rejection(clientTrust, peer.chain(), false).isEmpty()
+        && !peerCa.certificates().equals(List.of(peer.certificate()))
+        && Certificates.organizations(peer.certificate()).isEmpty()
+        && Certificates.units(peer.certificate()).isEmpty();
+  }
+
+  /** Returns the identity that a chain proves now, after its key was verified in a handshake. */
+  Credentials identify(List<X509Certificate> chain) {
+    X509Certificate leaf = chain.getFirst();
+    boolean fromClientCa = rejection(clientTrust, chain, false).isEmpty();
+    boolean isNode =
+        Certificates.allowsServerAuth(leaf)
+            && !Certificates.hosts(leaf).isEmpty()
+            && (!fromClientCa || hasSameOrganization(leaf, peer.certificate()))
+            && rejection(peerTrust, chain, false).isEmpty();
+    if (isNode) {
+      return new Credentials.NodeCertificate(nameOf(leaf), leaf);
+    }
+    return Certificates.commonName(leaf)
+        .filter(_ -> fromClientCa)
+        .<Credentials>map(Credentials.ClientCertificate::new)
+        .orElse(Credentials.ANONYMOUS);
+  }
+
+  private static boolean hasSameOrganization(X509Certificate a, X509Certificate b) {
+    return Certificates.organizations(a).equals(Certificates.organizations(b))
+        && Certificates.units(a).equals(Certificates.units(b));
+  }
+
+  private static String nameOf(X509Certificate node) {
+    return Certificates.commonName(node).orElseGet(() -> Certificates.hosts(node).getFirst());
+  }
+
+  /**
+   * Returns whether a node certificate may act for a member. A certificate that names a node is
+   * valid only for that node. Any other, such as a wildcard certificate, is valid for the members
+   * on its hosts.
+   */
+  static boolean isFor(
+      X509Certificate certificate, String name, String host, Predicate<String> isMemberName) {
+    Optional<String> commonName = Certificates.commonName(certificate);
+    return commonName.filter(name::equals).isPresent()
+        || (commonName.filter(isMemberName).isEmpty()
+            && !Certificates.units(certificate).contains(Certificates.NODE_UNIT)
+            && Certificates.coversHost(certificate, host));
+  }
+
+  /** Returns whether both sets contain the same certificates. */
+  boolean isSameAs(NodeCertificates other) {
+    return server.chain().equals(other.server.chain())
+        && peer.chain().equals(other.peer.chain())
+        && clientCa.equals(other.clientCa)
+        && peerCa.equals(other.peerCa);
+  }
+}

@@ -1,0 +1,268 @@
+package io.quorate.server.security;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.proto.v1.CertificateStatus;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.SecurityStatus;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TlsMode;
+import io.quorate.tls.TlsConfigException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The TLS state that all ports and outgoing connections of a node share. It reloads the
+ * certificates, and decides which identity a connection has proven. Thread-safe.
+ */
+public final class TransportSecurity {
+  /** An instance without TLS, for connections within one process and for tests. */
+  public static final TransportSecurity DISABLED = new TransportSecurity(null, null);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TransportSecurity.class);
+  private static final String SESSION_KEY = Credentials.class.getName();
+  private static final int MAX_FILE_BYTES = 1 << 20;
+
+  private final @Nullable NodeConfig config;
+  private final List<Runnable> pollListeners = new CopyOnWriteArrayList<>();
+  private volatile @Nullable NodeCertificates certificates;
+  private volatile String reloadError = "";
+
+  /** The hashes of the files at the last successful reload. */
+  @GuardedBy("this")
+  private List<HashCode> loadedFiles = List.of();
+
+  private TransportSecurity(@Nullable NodeConfig config, @Nullable NodeCertificates certificates) {
+    this.config = config;
+    this.certificates = certificates;
+  }
+
+  /**
+   * Reads and checks the node's certificates, unless TLS is disabled.
+   *
+   * @throws TlsConfigException if a check fails
+   */
+  public static TransportSecurity load(NodeConfig config) {
+    if (!config.tls().mode().acceptsTls()) {
+      return DISABLED;
+    }
+    NodeCertificates loaded = NodeCertificates.load(config);
+    if (loaded.admitsAnyServerAsNode()) {
+      LOG.warn(
+          "any certificate from tls.ca_path that names a host and allows serverAuth can act as a"
+              + " node; give node certificates an O or OU of their own, or set tls.peer_ca_path to"
+              + " a separate CA");
+    }
+    return new TransportSecurity(config, loaded);
+  }
+
+  public TlsMode mode() {
+    return config == null ? TlsMode.DISABLED : config.tls().mode();
+  }
+
+  /** Returns the certificates for new connections. TLS must not be disabled. */
+  public NodeCertificates certificates() {
+    return Objects.requireNonNull(certificates, "TLS is disabled");
+  }
+
+  /**
+   * Registers an action that runs after each {@link #poll}. Ports use it to close the connections
+   * that fail {@link #isStillTrusted}. Does nothing if TLS is disabled.
+   */
+  public void afterPoll(Runnable action) {
+    if (config != null) {
+      pollListeners.add(action);
+    }
+  }
+
+  /**
+   * Reloads the files if they have changed. If the new files fail a check, for example because only
+   * one file of a pair has been replaced so far, the previous certificates stay in use.
+   */
+  public synchronized void poll() {
+    if (config == null) {
+      return;
+    }
+    List<HashCode> files = hashFiles(config.tls());
+    if (!files.equals(loadedFiles) || !reloadError.isEmpty()) {
+      try {
+        replace(NodeCertificates.load(config));
+        loadedFiles = files;
+        reloadError = "";
+      } catch (TlsConfigException e) {
+        String error = String.valueOf(e.getMessage());
+        if (!error.equals(reloadError)) {
+          LOG.warn("cannot reload the TLS files, so the previous ones stay in use: {}", error);
+        }
+        reloadError = error;
+      }
+    }
+    pollListeners.forEach(Runnable::run);
+  }
+
+  private void replace(NodeCertificates next) {
+    if (!next.isSameAs(certificates())) {
+      certificates = next;
+      X509Certificate certificate = next.server().certificate();
+      LOG.info(
+          "reloaded the TLS files; the certificate has serial number {} and expires at {}",
+          certificate.getSerialNumber().toString(16),
+          certificate.getNotAfter().toInstant());
+    }
+  }
+
+  /** Hashes contents, because modification times miss symbolic link swaps and quick rewrites. */
+  private static List<HashCode> hashFiles(NodeConfig.Tls tls) {
+    return Stream.of(tls.cert(), tls.key(), tls.ca(), tls.peerCert(), tls.peerKey(), tls.peerCa())
+        .flatMap(Optional::stream)
+        .distinct()
+        .map(TransportSecurity::hash)
+        .toList();
+  }
+
+  private static HashCode hash(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return Hashing.sha256().hashBytes(in.readNBytes(MAX_FILE_BYTES));
+    } catch (IOException e) {
+      return HashCode.fromInt(0); // The reload that follows reports the error.
+    }
+  }
+
+  /**
+   * Returns the identity that a connection proved in its handshake. The result is computed once for
+   * each connection.
+   *
+   * @param session the connection's TLS session, or null for a plaintext connection
+   */
+  public Credentials identify(@Nullable SSLSession session) {
+    if (session == null) {
+      return Credentials.PLAINTEXT;
+    }
+    if (session.getValue(SESSION_KEY) instanceof Credentials known) {
+      return known;
+    }
+    Credentials credentials = verify(session);
+    session.putValue(SESSION_KEY, credentials);
+    return credentials;
+  }
+
+  /**
+   * Returns whether an established connection still proves its original identity. It does not once
+   * its certificate has expired or its CA has been removed. Such a connection must be closed, so
+   * that the other side reconnects with its current certificate.
+   */
+  public boolean isStillTrusted(SSLSession session) {
+    return identify(session).equals(verify(session));
+  }
+
+  private Credentials verify(SSLSession session) {
+    try {
+      return certificates()
+          .identify(
+              Arrays.stream(session.getPeerCertificates())
+                  .map(X509Certificate.class::cast)
+                  .toList());
+    } catch (SSLPeerUnverifiedException noCertificate) {
+      return Credentials.ANONYMOUS;
+    }
+  }
+
+  /** Returns whether a connection with these credentials may make node-to-node calls. */
+  public boolean isPeer(Credentials connection) {
+    return connection instanceof Credentials.NodeCertificate
+        || (connection.equals(Credentials.PLAINTEXT) && mode().acceptsPlaintext());
+  }
+
+  /**
+   * Checks that a connection may make node-to-node calls.
+   *
+   * @throws RequestException if it may not
+   */
+  public void requirePeer(Credentials connection) {
+    if (isPeer(connection)) {
+      return;
+    }
+    throw connection instanceof Credentials.ClientCertificate(String user)
+        ? RequestException.of(
+            ErrorCode.PERMISSION_DENIED,
+            Outcome.NOT_APPLIED,
+            "this call requires a node certificate, but the certificate of %s is a client certificate. A node certificate comes from the peer CA, names a host, allows serverAuth, and has the same O and OU as the other nodes' certificates"
+                .formatted(user))
+        : RequestException.of(
+            ErrorCode.UNAUTHENTICATED,
+            Outcome.NOT_APPLIED,
+            "this call requires a node certificate");
+  }
+
+  /**
+   * Checks that a connection may act for a member.
+   *
+   * @param host the member's advertised host
+   * @param isMemberName whether a name belongs to any member of the cluster
+   * @throws RequestException if it may not
+   */
+  public void requireMember(
+      Credentials connection, String name, String host, Predicate<String> isMemberName) {
+    requirePeer(connection);
+    if (connection instanceof Credentials.NodeCertificate node
+        && !NodeCertificates.isFor(node.certificate(), name, host, isMemberName)) {
+      throw RequestException.of(
+          ErrorCode.PERMISSION_DENIED,
+          Outcome.NOT_APPLIED,
+          "the certificate of %s is not valid for node %s at %s; each node must use its own certificate"
+              .formatted(node.name(), name, host));
+    }
+  }
+
+  /** Returns the TLS fields of the node's status. */
+  public SecurityStatus.Builder status() {
+    var status =
+        SecurityStatus.newBuilder()
+            .setTlsMode(mode().name().toLowerCase(Locale.ROOT))
+            .setReloadError(reloadError);
+    NodeCertificates current = certificates;
+    if (current != null) {
+      describe(status, "server", current.server().chain());
+      if (!current.peer().chain().equals(current.server().chain())) {
+        describe(status, "peer", current.peer().chain());
+      }
+      describe(status, "ca", current.clientCa().certificates());
+      if (!current.peerCa().equals(current.clientCa())) {
+        describe(status, "peer_ca", current.peerCa().certificates());
+      }
+    }
+    return status;
+  }
+
+  private static void describe(
+      SecurityStatus.Builder status, String purpose, List<X509Certificate> certificates) {
+    for (X509Certificate certificate : certificates) {
+      status.addCertificates(
+          CertificateStatus.newBuilder()
+              .setPurpose(purpose)
+              .setSubject(certificate.getSubjectX500Principal().getName())
+              .setSerial(certificate.getSerialNumber().toString(16))
+              .setExpiresMs(certificate.getNotAfter().toInstant().toEpochMilli()));
+    }
+  }
+}
