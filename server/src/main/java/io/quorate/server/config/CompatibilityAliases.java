@@ -49,6 +49,10 @@ final class CompatibilityAliases {
           entry("replication.auto_reconnect", alwaysEnabled("nodes reconnect automatically")),
           entry("replication.reconnect_delay_ms", number("replication.reconnect_delay", "ms")),
           entry("replication.reconnect_interval_secs", number("replication.reconnect_delay", "s")),
+          entry("replication.tls.enabled", new Alias(CompatibilityAliases::tlsMode)),
+          entry("replication.tls.cert_path", aliasOf("tls.cert_path")),
+          entry("replication.tls.key_path", aliasOf("tls.key_path")),
+          entry("replication.tls.ca_path", aliasOf("tls.ca_path")),
           entry("persistence.enabled", ALWAYS_DURABLE),
           entry("persistence.wal.enabled", ALWAYS_DURABLE),
           entry("persistence.snapshot.enabled", ALWAYS_DURABLE));
@@ -143,6 +147,10 @@ final class CompatibilityAliases {
 
   private static Map<String, String> role(String text) {
     return Map.of("replication.role", text.equals("master") ? "primary" : text);
+  }
+
+  private static Map<String, String> tlsMode(String enabled) {
+    return Map.of("tls.mode", SettingTypes.BOOLEAN.parse().apply(enabled) ? "require" : "disabled");
   }
 
   private static Map<String, String> listenAddress(String text) {

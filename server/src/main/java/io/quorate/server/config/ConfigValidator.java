@@ -2,10 +2,12 @@ package io.quorate.server.config;
 
 import static io.quorate.server.config.SettingCatalog.*;
 
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -27,6 +29,7 @@ final class ConfigValidator {
   static void check(ResolvedSettings settings, List<String> problems) {
     ConfigValidator validator = new ConfigValidator(settings, problems);
     validator.checkAddresses();
+    validator.checkTls();
     validator.checkMembers();
     validator.checkRole();
     validator.checkReplicas();
@@ -35,13 +38,19 @@ final class ConfigValidator {
   }
 
   private void checkAddresses() {
-    if (areResolved(LISTEN_HOST, INSECURE)
+    if (areResolved(LISTEN_HOST, INSECURE, TLS_MODE, TLS_CERT)
         && !get(INSECURE)
+        && get(TLS_MODE).acceptsPlaintext()
         && !HostNames.isLoopback(get(LISTEN_HOST))) {
       addProblem(
           LISTEN_HOST,
-          "other machines can reach this address, and TLS is not available in this version: listen"
-              + " on 127.0.0.1, or allow plaintext with insecure: true (QUORATE_INSECURE=true)");
+          "other machines can reach this address, and %s, listen on 127.0.0.1, or allow plaintext with insecure: true (QUORATE_INSECURE=true)"
+              .formatted(
+                  get(TLS_CERT).isEmpty()
+                      ? "TLS is not configured: set tls.cert_path and tls.key_path (see `quorate"
+                          + " certs create`)"
+                      : "tls.mode %s accepts plaintext: set tls.mode to require"
+                          .formatted(print(TLS_MODE))));
     }
     if (areResolved(ADVERTISE_HOST) && HostNames.isWildcard(get(ADVERTISE_HOST))) {
       addProblem(
@@ -56,6 +65,39 @@ final class ConfigValidator {
         addProblem(key, other.name() + " uses the same port (" + settings.source(other) + ")");
       }
     }
+  }
+
+  private void checkTls() {
+    if (!areResolved(
+        TLS_MODE, TLS_CERT, TLS_KEY, TLS_CA, TLS_PEER_CERT, TLS_PEER_KEY, TLS_PEER_CA)) {
+      return;
+    }
+    checkRequires(TLS_CERT, TLS_KEY);
+    checkRequires(TLS_PEER_CERT, TLS_PEER_KEY);
+    checkRequires(TLS_PEER_KEY, TLS_PEER_CERT);
+    Stream.of(TLS_KEY, TLS_CA, TLS_PEER_CERT, TLS_PEER_CA)
+        .forEach(file -> checkRequires(file, TLS_CERT));
+    if (get(TLS_MODE).acceptsTls() && get(TLS_CERT).isEmpty()) {
+      addProblem(TLS_MODE, "needs a certificate: set tls.cert_path and tls.key_path");
+    }
+    if (areResolved(AUTH_REQUIRED) && get(AUTH_REQUIRED) && get(TLS_MODE).acceptsPlaintext()) {
+      addProblem(
+          AUTH_REQUIRED,
+          "needs tls.mode: require, because a plaintext connection can act as a node, but tls.mode"
+              + " is "
+              + print(TLS_MODE));
+    }
+  }
+
+  private void checkRequires(Setting<Optional<Path>> file, Setting<Optional<Path>> required) {
+    if (isSet(file) && !isSet(required)) {
+      addProblem(file, "must be set together with " + required.name());
+    }
+  }
+
+  /** Returns whether a file was named explicitly, rather than inherited from another setting. */
+  private boolean isSet(Setting<Optional<Path>> file) {
+    return settings.explicit().contains(file.name()) && get(file).isPresent();
   }
 
   private void checkMembers() {

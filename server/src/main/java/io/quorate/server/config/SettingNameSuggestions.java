@@ -15,11 +15,11 @@ final class SettingNameSuggestions {
    * empty string if there is no hint.
    */
   static String advice(String name, Collection<String> known) {
-    if (TLS.matcher(name).find()) {
-      return "; TLS is not supported yet";
-    }
     return SpellingSuggestions.closest(name, known)
         .map(near -> "; did you mean " + near + "?")
-        .orElse("");
+        .orElse(
+            TLS.matcher(name).find()
+                ? "; TLS is configured with tls.cert_path, tls.key_path and tls.ca_path"
+                : "");
   }
 }

@@ -205,7 +205,7 @@ class NodeConfigTest {
   @Test
   void aReachableAddressNeedsInsecure() {
     Map<String, String> open = with("listen.host", "10.0.0.1");
-    assertProblem(problems(null, NO_ENVIRONMENT, open), "TLS is not available in this version");
+    assertProblem(problems(null, NO_ENVIRONMENT, open), "TLS is not configured");
     assertEquals(
         "10.0.0.1:7400",
         NodeConfig.load(null, Map.of("QUORATE_INSECURE", "true"), open).grpcAddress());
@@ -359,15 +359,6 @@ class NodeConfigTest {
     assertEquals(
         List.of("QUORATE_COLOR: unknown environment variable"),
         problems(null, Map.of("QUORATE_COLOR", "1"), minimal()));
-  }
-
-  @Test
-  void tlsSettingsAreReportedAsUnsupported() {
-    assertProblem(
-        problems(null, NO_ENVIRONMENT, with("replication.tls.cert_path", "x")),
-        "TLS is not supported yet");
-    assertProblem(
-        problems(null, Map.of("QUORATE_TLS_CERT", "x"), minimal()), "TLS is not supported yet");
   }
 
   @Test
