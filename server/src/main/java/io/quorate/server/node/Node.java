@@ -151,7 +151,7 @@ public final class Node implements AutoCloseable {
       grpc.add(nodes);
       this.http =
           new HttpServer(
-              HttpConfig.of(config),
+              HttpConfig.of(config, security),
               errors,
               serving::notServingMessage,
               serving,

@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
 
 /**
@@ -16,6 +17,7 @@ import java.time.Duration;
 public record HttpConfig(
     String host,
     int port,
+    TransportSecurity security,
     AccessControl access,
     Duration clientTimeout,
     int maxBodyBytes,
@@ -23,10 +25,11 @@ public record HttpConfig(
     long replicationLogSize) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
-  public static HttpConfig of(NodeConfig config) {
+  public static HttpConfig of(NodeConfig config, TransportSecurity security) {
     return new HttpConfig(
         config.listen().host(),
         config.listen().httpPort(),
+        security,
         new AccessControl(
             config.http().token(), config.isLocal(), config.insecure(), config.advertiseHost()),
         DEFAULT_CLIENT_TIMEOUT,

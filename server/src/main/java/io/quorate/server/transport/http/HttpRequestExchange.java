@@ -2,6 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -13,15 +14,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSession;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles one HTTP request: reads the body, invokes the matching route and writes the response. All
@@ -96,10 +100,7 @@ final class HttpRequestExchange {
   }
 
   private <Q, A> CompletableFuture<A> dispatch(Route<Q, A> route, Map<String, String> parameters) {
-    Caller caller =
-        new Caller(
-            Caller.Origin.CLIENT,
-            Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request));
+    Caller caller = caller();
     if (!route.hasBody()) {
       return route
           .handler()
@@ -115,6 +116,23 @@ final class HttpRequestExchange {
                     .handle(
                         decode(body, route.requestType()),
                         new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory)));
+  }
+
+  /** Returns the client, with the credentials of its Authorization header or its connection. */
+  private Caller caller() {
+    return new Caller(
+        Caller.Origin.CLIENT,
+        Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request),
+        Credentials.of(
+            config.security().identify(tlsSession()),
+            request.getHeaders().get(HttpHeader.AUTHORIZATION)));
+  }
+
+  private @Nullable SSLSession tlsSession() {
+    return request.getConnectionMetaData().getConnection().getEndPoint()
+            instanceof SslConnection.SslEndPoint encrypted
+        ? encrypted.getSslConnection().getSSLEngine().getSession()
+        : null;
   }
 
   private <Q> Q decode(byte[] body, Class<Q> type) {

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +28,14 @@ final class FakeNode implements NodeHealth {
 
   static HttpConfig config(int port, AccessControl access, Duration clientTimeout) {
     return new HttpConfig(
-        "127.0.0.1", port, access, clientTimeout, 1 << 20, "0.0.0.0:7400", 1_000_000);
+        "127.0.0.1",
+        port,
+        TransportSecurity.DISABLED,
+        access,
+        clientTimeout,
+        1 << 20,
+        "0.0.0.0:7400",
+        1_000_000);
   }
 
   /** Starts an HTTP server for a healthy node. */
