@@ -26,6 +26,7 @@ import io.quorate.cli.local.StartCommand;
 import io.quorate.cli.local.UpCommand;
 import io.quorate.cli.recover.RecoverCommand;
 import io.quorate.cli.replication.ReplicationCommand;
+import io.quorate.cli.security.CertsCommand;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -68,6 +69,7 @@ final class SubcommandRegistry {
     ALL.put("recover", RecoverCommand::new);
     ALL.put("rollback", RollbackCommand::new);
     ALL.put("backup", BackupCommand::new);
+    ALL.put("certs", CertsCommand::new);
     ALL.put("history", HistoryCommand::new);
     ALL.put("drill", DrillCommand::new);
     ALL.put("bench", BenchCommand::new);

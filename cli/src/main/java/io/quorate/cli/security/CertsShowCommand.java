@@ -1,0 +1,29 @@
+package io.quorate.cli.security;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.Subcommand;
+import io.quorate.tls.Pem;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate certs show}. */
+@Command(
+    name = "show",
+    description = "Shows the subject, hosts, usages and expiry of each certificate in a PEM file.",
+    footer = {"", "Example:", "  quorate certs show tls/n1.pem"})
+final class CertsShowCommand extends Subcommand {
+  @Parameters(paramLabel = "FILE", description = "PEM file with one or more certificates.")
+  private Path file = Path.of("");
+
+  @Override
+  public Integer call() {
+    var all = Pem.readCertificates(file).stream().map(CertificateSummary::new).toList();
+    if (output().json()) {
+      output().document(all.stream().map(CertificateSummary::json).toList());
+    } else {
+      output().text(String.join("\n", all.stream().map(CertificateSummary::text).toList()));
+    }
+    return ExitCode.OK;
+  }
+}
