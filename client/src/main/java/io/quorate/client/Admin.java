@@ -31,6 +31,9 @@ public interface Admin {
    */
   Admin withTimeout(Duration timeout);
 
+  /** {@return the API for users, roles and tokens, with this view's timeout} */
+  Auth auth();
+
   /**
    * Returns the cluster's status, as reported by any reachable node.
    *

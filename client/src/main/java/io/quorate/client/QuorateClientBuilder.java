@@ -1,10 +1,14 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.client.internal.ClientImpl;
+import io.quorate.tls.BearerToken;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -37,6 +41,9 @@ public final class QuorateClientBuilder {
   private long maxInFlightBytes = 64L << 20;
   private @Nullable Executor callbackExecutor;
   private @Nullable HistoryRecording recording;
+  private @Nullable TlsOptions tls;
+  private @Nullable BearerToken token;
+  private @Nullable Path tokenFile;
 
   QuorateClientBuilder() {}
 
@@ -86,6 +93,10 @@ public final class QuorateClientBuilder {
    * preference}, {@code concern}, {@code region}, {@code max-in-flight} and {@code
    * max-in-flight-bytes}. The {@code quorate://} prefix is optional, and the default port is 7400.
    *
+   * <p>The options {@code cacert}, {@code tls-cert} and {@code tls-key} name the files of {@link
+   * TlsOptions} and turn TLS on; {@code tls=true} turns it on with the JDK's default CAs. {@code
+   * token-file} sets {@link #tokenFile}. A connection string never contains a secret.
+   *
    * @param text the connection string
    * @return this builder
    * @throws IllegalArgumentException if the string is malformed or has an unknown option; the
@@ -106,6 +117,11 @@ public final class QuorateClientBuilder {
         value -> maxInFlight((int) Math.min(Integer.MAX_VALUE, parseLong("max-in-flight", value))));
     setters.put(
         "max-in-flight-bytes", value -> maxInFlightBytes(parseLong("max-in-flight-bytes", value)));
+    setters.put("tls", value -> enableTls(value, parsed.options()));
+    setters.put("cacert", value -> tls(tlsOrDefault().withCaFile(Path.of(value))));
+    setters.put("tls-cert", value -> clientCertificate(parsed.options()));
+    setters.put("tls-key", value -> clientCertificate(parsed.options()));
+    setters.put("token-file", value -> tokenFile(Path.of(value)));
     Set<String> valid = setters.keySet();
     parsed
         .options()
@@ -117,6 +133,77 @@ public final class QuorateClientBuilder {
               }
               setter.accept(value);
             });
+    return this;
+  }
+
+  private TlsOptions tlsOrDefault() {
+    return tls == null ? TlsOptions.systemRoots() : tls;
+  }
+
+  private void enableTls(String value, Map<String, String> options) {
+    if (value.equals("true")) {
+      tls(tlsOrDefault());
+    } else if (!value.equals("false")) {
+      throw new IllegalArgumentException("tls must be true or false; found \"" + value + "\"");
+    } else if (tls != null || options.containsKey("cacert") || options.containsKey("tls-cert")) {
+      throw new IllegalArgumentException("tls=false conflicts with the other TLS options");
+    }
+  }
+
+  private void clientCertificate(Map<String, String> options) {
+    var certificate = options.get("tls-cert");
+    var key = options.get("tls-key");
+    if (certificate == null || key == null) {
+      throw new IllegalArgumentException("tls-cert and tls-key must be specified together");
+    }
+    tls(tlsOrDefault().withClientCertificate(Path.of(certificate), Path.of(key)));
+  }
+
+  /**
+   * Makes the client use TLS for all connections. By default, it uses plaintext. A client with TLS
+   * never falls back to plaintext.
+   *
+   * @param options the trusted CAs, and the client certificate if any
+   * @return this builder
+   */
+  public QuorateClientBuilder tls(TlsOptions options) {
+    tls = Objects.requireNonNull(options);
+    return this;
+  }
+
+  /**
+   * Authenticates with a bearer token, which takes precedence over a client certificate. Requires
+   * {@link #tls}, and replaces any {@link #tokenFile}. The token never appears in logs or errors.
+   *
+   * @param text a token from {@link Auth#createToken} or {@code quorate token create}
+   * @return this builder
+   * @throws IllegalArgumentException if the text is not a token
+   */
+  public QuorateClientBuilder token(String text) {
+    token =
+        BearerToken.parse(text.strip())
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "token must have the form qt_ID_SECRET; create one with `quorate token create`"));
+    tokenFile = null;
+    return this;
+  }
+
+  /**
+   * Authenticates with the bearer token in a file. Requires {@link #tls}, and replaces any {@link
+   * #token}.
+   *
+   * <p>The file is read again before each new connection, and when a node rejects the token. To
+   * rotate the token without failed calls, replace the file before the old token expires or is
+   * revoked. While the file is invalid, the previous token stays in use.
+   *
+   * @param file a file that contains only the token and optional white space
+   * @return this builder
+   */
+  public QuorateClientBuilder tokenFile(Path file) {
+    tokenFile = Objects.requireNonNull(file);
+    token = null;
     return this;
   }
 
@@ -298,14 +385,16 @@ public final class QuorateClientBuilder {
    * Creates the client, which connects on first use.
    *
    * @return the new client, which the caller must close
-   * @throws IllegalArgumentException if no endpoint is set
+   * @throws IllegalArgumentException if no endpoint is set, a certificate, key or token file is
+   *     invalid, or a token is set without TLS
    * @throws java.io.UncheckedIOException if the history file cannot be created
    */
   public QuorateClient build() {
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoints are set; specify at least one as HOST:PORT");
     }
-    return new ClientImpl(settings(), callbackExecutor, recording);
+    var security = ChannelSecurity.load(tls, token, tokenFile);
+    return new ClientImpl(settings(), security, callbackExecutor, recording);
   }
 
   private static long parseLong(String option, String value) {

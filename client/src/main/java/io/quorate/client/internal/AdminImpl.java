@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.grpc.MethodDescriptor;
 import io.quorate.client.Admin;
+import io.quorate.client.Auth;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
 import io.quorate.client.Election;
@@ -38,6 +39,11 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
   @Override
   public Admin withTimeout(Duration newTimeout) {
     return new AdminImpl(unary, CallOptions.requirePositive(newTimeout), clientName);
+  }
+
+  @Override
+  public Auth auth() {
+    return new AuthImpl(unary, timeout);
   }
 
   @Override

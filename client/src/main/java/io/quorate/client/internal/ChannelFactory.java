@@ -32,11 +32,14 @@ final class ChannelFactory {
    */
   final ClusterIdentityInterceptor identity = new ClusterIdentityInterceptor();
 
+  final ChannelSecurity security;
+
   private final ClientEventLoop loop;
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
 
-  ChannelFactory(ClientEventLoop loop) {
+  ChannelFactory(ClientEventLoop loop, ChannelSecurity security) {
     this.loop = loop;
+    this.security = security;
   }
 
   /**
@@ -71,7 +74,7 @@ final class ChannelFactory {
   private ManagedChannel build(String address, int connectMs) {
     // Escape the brackets of an IPv6 address, because they are not valid in a URI path.
     var path = address.replace("[", "%5B").replace("]", "%5D");
-    return NettyChannelBuilder.forTarget("dns:///" + path)
+    return security.configure(NettyChannelBuilder.forTarget("dns:///" + path))
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)
         .intercept(identity)
@@ -85,7 +88,6 @@ final class ChannelFactory {
         .keepAliveTimeout(2, TimeUnit.SECONDS)
         .flowControlWindow(WINDOW_BYTES)
         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-        .usePlaintext()
         .build();
   }
 }

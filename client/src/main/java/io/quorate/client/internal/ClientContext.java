@@ -48,10 +48,10 @@ final class ClientContext {
 
   private final InFlightLimiter limiter;
 
-  ClientContext(ClientSettings settings, @Nullable Executor callbacks) {
+  ClientContext(ClientSettings settings, ChannelSecurity security, @Nullable Executor callbacks) {
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
-    channels = new ChannelFactory(loop);
+    channels = new ChannelFactory(loop, security);
     calls = new CallDispatcher(settings, loop, channels, token);
     limiter = new InFlightLimiter(settings);
   }

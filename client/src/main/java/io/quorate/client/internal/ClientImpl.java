@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.grpc.ManagedChannel;
 import io.quorate.client.Admin;
 import io.quorate.client.Bytes;
 import io.quorate.client.ClientSettings;
@@ -45,14 +46,23 @@ public final class ClientImpl implements QuorateClient {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   public ClientImpl(
-      ClientSettings settings, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
+      ClientSettings settings, ChannelSecurity security, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
     log = recording == null ? null : new OperationRecorder(recording, settings);
-    context = new ClientContext(settings, callbacks);
+    context = new ClientContext(settings, security, callbacks);
     kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
     callOptions = CallOptions.of(settings);
     unary = new UnaryRpcClient(context);
+  }
+
+  /**
+   * Opens a channel to one node with this client's TLS options and token, for Quorate's own tools.
+   * The caller must shut the channel down before it closes the client.
+   */
+  public ManagedChannel openChannel(String address) {
+    context.channels.security.refresh();
+    return context.channels.open(address, context.settings.timeout().toMillis());
   }
 
   @Override

@@ -39,6 +39,10 @@ final class EndpointManager {
   private static final Topology NONE = new Topology(0, Optional.empty(), List.of());
 
   private static final long INITIAL_CONNECT_TIMEOUT_MS = 1_000;
+
+  /** The first TLS handshake of a process is slow on both sides, because it loads many classes. */
+  private static final long INITIAL_TLS_CONNECT_TIMEOUT_MS = 3_000;
+
   private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
 
   /**
@@ -170,6 +174,7 @@ final class EndpointManager {
     String error = "";
     try {
       var unused = ChannelFactory.resolve(node.address());
+      channels.security.refresh();
     } catch (UnknownHostException unknown) {
       error = ChannelFactory.UNRESOLVED_MESSAGE;
     } catch (RuntimeException | java.lang.Error failed) {
@@ -211,9 +216,10 @@ final class EndpointManager {
             TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
   }
 
-  private static long connectTimeoutMs(Endpoint node) {
-    return Math.min(
-        MAX_CONNECT_TIMEOUT_MS, INITIAL_CONNECT_TIMEOUT_MS * (1L << (2 * node.timeouts)));
+  private long connectTimeoutMs(Endpoint node) {
+    var initial =
+        channels.security.usesTls() ? INITIAL_TLS_CONNECT_TIMEOUT_MS : INITIAL_CONNECT_TIMEOUT_MS;
+    return Math.min(MAX_CONNECT_TIMEOUT_MS, initial * (1L << (2 * node.timeouts)));
   }
 
   /** Handles a connection that has just been established. */

@@ -51,6 +51,9 @@ final class UnaryRpcClient {
    */
   private static final long MIN_RETRY_TIME_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** The advice that ends the message of a request with an unknown outcome. */
+  static final String CHECK_STATUS = "check the cluster status to find out";
+
   private static final Backoff BACKOFF = new Backoff(10, 200);
 
   private final ClientContext context;
@@ -86,6 +89,7 @@ final class UnaryRpcClient {
     var scope = new CallScope(timeout.toNanos());
     var attempts = new ArrayList<String>();
     var last = "";
+    context.channels.security.refresh();
     for (var count = 0; ; count++) {
       var connection = connect(scope, last);
       last = connection.node().address();
@@ -154,6 +158,7 @@ final class UnaryRpcClient {
       boolean idempotent) {
     var deadline = System.nanoTime() + timeout.toNanos();
     resolve(address, timeout);
+    context.channels.security.refresh();
     var channel = context.channels.open(address, timeout.toMillis());
     try {
       if (!connectTimeout.isZero()) {
@@ -276,7 +281,7 @@ final class UnaryRpcClient {
             ? ErrorMapper.text(address, failed.getStatus(), failed.getTrailers())
             : error.getMessage();
     if (outcome == Outcome.UNKNOWN) {
-      message += "; the operation may have been applied: check the cluster status to find out";
+      message += "; the operation may have been applied: " + CHECK_STATUS;
     }
     var failure =
         new ErrorDetails(

@@ -53,7 +53,7 @@ class ClientEventLoopTest {
 
   @Test
   void reportsWhenAllChannelsHaveTerminated() throws Exception {
-    var channels = new ChannelFactory(loop);
+    var channels = new ChannelFactory(loop, ChannelSecurity.PLAINTEXT);
     assertTrue(channels.allTerminated());
     var channel = channels.open("127.0.0.1:1", 1_000);
     assertFalse(channels.allTerminated());

@@ -1,0 +1,90 @@
+package io.quorate.client.internal;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.client.TlsOptions;
+import io.quorate.tls.BearerToken;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Applies a client's TLS options and bearer token to its channels. Thread-safe. */
+public final class ChannelSecurity {
+  static final ChannelSecurity PLAINTEXT = new ChannelSecurity(null, null);
+
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final @Nullable ClientTls tls;
+  private final @Nullable ReloadingValue<BearerToken> token;
+
+  private ChannelSecurity(@Nullable ClientTls tls, @Nullable ReloadingValue<BearerToken> token) {
+    this.tls = tls;
+    this.token = token;
+  }
+
+  /**
+   * Reads the files and loads the TLS libraries, so that neither counts toward a connect timeout.
+   *
+   * @throws IllegalArgumentException if a file is invalid, or there is a token but no TLS
+   */
+  public static ChannelSecurity load(
+      @Nullable TlsOptions tls, @Nullable BearerToken token, @Nullable Path tokenFile) {
+    if (tls == null) {
+      if (token != null || tokenFile != null) {
+        throw new IllegalArgumentException(
+            "a token is never sent without TLS; set the cacert or tls option");
+      }
+      return PLAINTEXT;
+    }
+    ReloadingValue<BearerToken> source = null;
+    if (tokenFile != null) {
+      source = new ReloadingValue<>(List.of(tokenFile), () -> BearerToken.read(tokenFile));
+    } else if (token != null) {
+      source = new ReloadingValue<>(List.of(), () -> token);
+    }
+    return new ChannelSecurity(new ClientTls(tls), source);
+  }
+
+  boolean usesTls() {
+    return tls != null;
+  }
+
+  /** Reloads the files that have changed. Blocks, so it must not run on the event loop. */
+  void refresh() {
+    if (tls != null) {
+      tls.refresh();
+    }
+    if (token != null) {
+      token.refresh();
+    }
+  }
+
+  NettyChannelBuilder configure(NettyChannelBuilder channel) {
+    if (tls == null) {
+      return channel.usePlaintext();
+    }
+    channel.useTransportSecurity().sslContext(tls.context());
+    return token == null ? channel : channel.intercept(new TokenInterceptor(token));
+  }
+
+  private record TokenInterceptor(ReloadingValue<BearerToken> token) implements ClientInterceptor {
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        public void start(Listener<A> listener, Metadata headers) {
+          headers.put(AUTHORIZATION, "Bearer " + token.get().secretText());
+          super.start(listener, headers);
+        }
+      };
+    }
+  }
+}
