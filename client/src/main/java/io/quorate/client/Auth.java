@@ -40,21 +40,24 @@ public interface Auth {
   AuthPolicy policy();
 
   /**
-   * Turns access control on. The nodes must have {@code tls.mode: require}, and this client must be authenticated as an administrator.
+   * Turns access control on. The nodes must have {@code tls.mode: require}, and this client must be
+   * authenticated as an administrator.
    *
    * @throws QuorateException if the call fails or times out
    */
   void enable();
 
   /**
-   * Turns access control off, except on nodes with {@code auth.required}. Users, roles and tokens are kept.
+   * Turns access control off, except on nodes with {@code auth.required}. Users, roles and tokens
+   * are kept.
    *
    * @throws QuorateException if the call fails or times out
    */
   void disable();
 
   /**
-   * Creates a user, who can authenticate with a token, or with a client certificate whose common name is the user's name.
+   * Creates a user, who can authenticate with a token, or with a client certificate whose common
+   * name is the user's name.
    *
    * @param user the name: 1 to 64 letters, digits, periods, underscores, hyphens and at signs
    * @param roles the names of at most 100 existing roles
@@ -142,7 +145,8 @@ public interface Auth {
   void removeGrants(String role, List<Grant> grants);
 
   /**
-   * Creates a token that never expires. The token is generated in this process, and only its hash is sent.
+   * Creates a token that never expires. The token is generated in this process, and only its hash
+   * is sent.
    *
    * @param user the user's name
    * @param description the token's purpose, at most 200 characters
@@ -153,10 +157,12 @@ public interface Auth {
   IssuedToken createToken(String user, String description);
 
   /**
-   * Creates a token that expires. The token is generated in this process, and only its hash is sent.
+   * Creates a token that expires. The token is generated in this process, and only its hash is
+   * sent.
    *
    * @param user the user's name
-   * @param ttl the token's lifetime, measured from the current time on this machine; must be positive
+   * @param ttl the token's lifetime, measured from the current time on this machine; must be
+   *     positive
    * @param description the token's purpose, at most 200 characters
    * @return the token, whose secret cannot be retrieved again
    * @throws IllegalArgumentException if the lifetime is not positive, or exceeds 100 years

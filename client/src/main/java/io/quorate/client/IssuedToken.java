@@ -4,7 +4,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Holds a new bearer token. The cluster stores only its hash, so the secret cannot be retrieved later. Immutable.
+ * Holds a new bearer token. The cluster stores only its hash, so the secret cannot be retrieved
+ * later. Immutable.
  *
  * @param id the public part of the token, which identifies it in lists and in the audit log
  * @param secret the whole token, for {@link QuorateClientBuilder#token} or a token file

@@ -185,7 +185,8 @@ public final class QuorateClientBuilder {
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
-                        "token must have the form qt_ID_SECRET; create one with `quorate token create`"));
+                        "token must have the form qt_ID_SECRET; create one with `quorate token"
+                            + " create`"));
     tokenFile = null;
     return this;
   }

@@ -113,11 +113,7 @@ public final class TlsOptions {
    */
   public TlsOptions withKeyManagers(KeyManager... managers) {
     return new TlsOptions(
-        caFile,
-        trustManager,
-        null,
-        null,
-        first(X509ExtendedKeyManager.class, managers));
+        caFile, trustManager, null, null, first(X509ExtendedKeyManager.class, managers));
   }
 
   private static <T> T first(Class<T> type, Object[] managers) {

@@ -12,5 +12,5 @@ import java.util.Optional;
  * @param expires the expiry time; empty if the token never expires
  * @param description the token's purpose; may be empty
  */
-public record TokenInfo(String id, String user, Instant created, Optional<Instant> expires, String description) {
-}
+public record TokenInfo(
+    String id, String user, Instant created, Optional<Instant> expires, String description) {}

@@ -1,11 +1,12 @@
 package io.quorate.client;
 
-
 /**
  * Holds the limits that each node applies to one user. Immutable.
  *
- * @param requestsPerSecond the maximum sustained request rate; 0 for the node's {@code auth.requests_per_second}
- * @param maxStreams the maximum number of concurrent streams, calls and HTTP requests; 0 for the node's {@code auth.max_streams}
+ * @param requestsPerSecond the maximum sustained request rate; 0 for the node's {@code
+ *     auth.requests_per_second}
+ * @param maxStreams the maximum number of concurrent streams, calls and HTTP requests; 0 for the
+ *     node's {@code auth.max_streams}
  */
 public record UserLimits(int requestsPerSecond, int maxStreams) {
   /** The limits of a user to whom each node applies its own defaults. */

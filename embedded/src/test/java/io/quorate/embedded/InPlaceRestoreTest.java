@@ -27,6 +27,7 @@ import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
@@ -413,7 +414,7 @@ class InPlaceRestoreTest {
   private BackupManifest backup(QuorateClient client) throws Exception {
     var status = client.admin().status();
     var node = status.nodes().getLast();
-    try (var source = new BackupSnapshotDownloader()) {
+    try (var source = new BackupSnapshotDownloader(Dialer.plaintext())) {
       return new BackupJob(
               BackupStore.open(repository().toString(), null, ProgressListener.NONE), source)
           .run(

@@ -33,6 +33,7 @@ import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.transport.peer.BackupSnapshotDownloader;
 import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -332,7 +333,7 @@ class RollbackSafetyTest {
   private RestorePoint backup(QuorateClient client) throws Exception {
     var repository = directory.resolve("backups").toString();
     var status = client.admin().status();
-    try (var source = new BackupSnapshotDownloader()) {
+    try (var source = new BackupSnapshotDownloader(Dialer.plaintext())) {
       var backup =
           new BackupJob(BackupStore.open(repository, null, ProgressListener.NONE), source)
               .run(

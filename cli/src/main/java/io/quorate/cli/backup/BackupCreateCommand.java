@@ -7,6 +7,7 @@ import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.internal.ClientImpl;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
@@ -63,7 +64,7 @@ final class BackupCreateCommand extends ClientCommand {
     var startedAt = System.nanoTime();
     var status = client.admin().status();
     try (var progress = new BackupProgressPrinter(terminal());
-        var source = new BackupSnapshotDownloader()) {
+        var source = new BackupSnapshotDownloader(((ClientImpl) client)::openChannel)) {
       var backups = repository.open(progress);
       var node = selectNode(status, backups);
       var result =

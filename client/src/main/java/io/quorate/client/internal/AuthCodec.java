@@ -76,7 +76,8 @@ final class AuthCodec {
     return new AuthUser(
         user.getName(),
         user.getRolesList(),
-        new UserLimits(saturated(limits.getRequestsPerSecond()), saturated(limits.getMaxStreams())));
+        new UserLimits(
+            saturated(limits.getRequestsPerSecond()), saturated(limits.getMaxStreams())));
   }
 
   private static int saturated(int unsigned) {
@@ -105,8 +106,7 @@ final class AuthCodec {
           case PERMISSION_UNSPECIFIED, UNRECOGNIZED -> throw unknownGrant();
         };
     return switch (grant.getResourceCase()) {
-      case KEY_PREFIX ->
-          new Grant.Keys(permission, Bytes.of(grant.getKeyPrefix().toByteArray()));
+      case KEY_PREFIX -> new Grant.Keys(permission, Bytes.of(grant.getKeyPrefix().toByteArray()));
       case COLLECTION -> new Grant.Collections(permission, grant.getCollection());
       case CLUSTER -> new Grant.Cluster(permission);
       case RESOURCE_NOT_SET -> throw unknownGrant();

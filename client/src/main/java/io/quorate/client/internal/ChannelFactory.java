@@ -74,7 +74,8 @@ final class ChannelFactory {
   private ManagedChannel build(String address, int connectMs) {
     // Escape the brackets of an IPv6 address, because they are not valid in a URI path.
     var path = address.replace("[", "%5B").replace("]", "%5D");
-    return security.configure(NettyChannelBuilder.forTarget("dns:///" + path))
+    return security
+        .configure(NettyChannelBuilder.forTarget("dns:///" + path))
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)
         .intercept(identity)

@@ -46,7 +46,10 @@ public final class ClientImpl implements QuorateClient {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   public ClientImpl(
-      ClientSettings settings, ChannelSecurity security, @Nullable Executor callbacks, @Nullable HistoryRecording recording) {
+      ClientSettings settings,
+      ChannelSecurity security,
+      @Nullable Executor callbacks,
+      @Nullable HistoryRecording recording) {
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
     log = recording == null ? null : new OperationRecorder(recording, settings);

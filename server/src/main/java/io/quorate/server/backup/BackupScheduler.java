@@ -7,7 +7,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import io.quorate.server.replication.snapshot.CheckpointServer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -94,7 +94,8 @@ public final class BackupScheduler implements AutoCloseable {
         throws IOException, InterruptedException;
   }
 
-  private record Production(NodeConfig.Backup config) implements Environment {
+  private record Production(NodeConfig.Backup config, CheckpointServer checkpoints)
+      implements Environment {
     @Override
     public BackupStore open() throws IOException {
       @Nullable Path keyFile = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
@@ -105,7 +106,7 @@ public final class BackupScheduler implements AutoCloseable {
     public BackupJob.Result run(
         BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException {
-      try (var node = new BackupSnapshotDownloader()) {
+      try (var node = new LocalSnapshotSource(checkpoints)) {
         return new BackupJob(store, node, options).run(source);
       }
     }
@@ -116,8 +117,11 @@ public final class BackupScheduler implements AutoCloseable {
    *
    * @param nodeStates supplies this node's current state, or empty while it has no data to back up
    */
-  public BackupScheduler(NodeConfig.Backup config, Supplier<Optional<NodeState>> nodeStates) {
-    this(config, nodeStates, new Production(config), InstantSource.system());
+  public BackupScheduler(
+      NodeConfig.Backup config,
+      CheckpointServer checkpoints,
+      Supplier<Optional<NodeState>> nodeStates) {
+    this(config, nodeStates, new Production(config, checkpoints), InstantSource.system());
   }
 
   BackupScheduler(

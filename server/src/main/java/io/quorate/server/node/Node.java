@@ -43,6 +43,7 @@ import io.quorate.server.transport.peer.CheckpointEndpoints;
 import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.peer.NodeService;
 import io.quorate.server.transport.peer.PromotionClient;
+import io.quorate.server.transport.peer.SnapshotService;
 import io.quorate.server.transport.rpc.GroupScopedChannels;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
@@ -149,6 +150,7 @@ public final class Node implements AutoCloseable {
               serving::notServingMessage,
               security);
       grpc.add(nodes);
+      grpc.add(resources.add(new SnapshotService(checkpoints)));
       this.http =
           new HttpServer(
               HttpConfig.of(config, security),
@@ -159,7 +161,7 @@ public final class Node implements AutoCloseable {
               serving::status,
               admin.configurator::configure,
               admin::promote);
-      this.backups = new BackupScheduler(config.backup(), serving::backupTurn);
+      this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
     }
   }
 

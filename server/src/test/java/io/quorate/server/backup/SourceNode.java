@@ -31,7 +31,7 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
   static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
   final Map<Long, String> digests = new ConcurrentHashMap<>();
-  private final String id = CheckpointServer.idForBackup();
+  private final String id = CheckpointServer.idForBackup("job");
   private final String groupId;
   private final long term;
   private final Engine engine;

@@ -53,12 +53,19 @@ public final class CheckpointServer implements AutoCloseable {
    */
   private static final Duration BACKUP_IDLE_TIMEOUT = Duration.ofSeconds(30);
 
+  /**
+   * The number of files that can be sent to backup jobs at once, in addition to those for members.
+   * A job reads one file at a time, but its previous stream may not have been closed yet.
+   */
+  private static final int MAX_BACKUP_STREAMS = 2;
+
   private final Path root;
   private final Function<String, Optional<Origin>> groups;
   private final TransferConfig config;
   private final LongSupplier nanoTime;
   private final RateLimiter rateLimiter;
   private final Semaphore streams;
+  private final Semaphore backupStreams = new Semaphore(MAX_BACKUP_STREAMS);
   private final AtomicLong bytesSent = new AtomicLong();
 
   /**
@@ -132,11 +139,18 @@ public final class CheckpointServer implements AutoCloseable {
   }
 
   /**
-   * Returns a new ID for a backup job to send when it requests a snapshot. The ID cannot collide
-   * with a member's ID.
+   * Returns the reader ID of a backup job, which cannot collide with a member's ID.
+   *
+   * @param job a random ID that the job chose
    */
-  public static String idForBackup() {
-    return BACKUP_ID_PREFIX + UUID.randomUUID();
+  public static String idForBackup(String job) {
+    return BACKUP_ID_PREFIX + job;
+  }
+
+  /** Returns whether a checkpoint is retained for a member, rather than for a backup job. */
+  public boolean isRetainedForMember(String id) {
+    RetainedCheckpoint checkpoint = retained.get(id);
+    return checkpoint != null && !isForBackup(checkpoint.nodeId);
   }
 
   /**
@@ -279,9 +293,13 @@ public final class CheckpointServer implements AutoCloseable {
           "%s has %d bytes, but offset %d was requested"
               .formatted(file, found.sizeBytes(), offset));
     }
-    if (!streams.tryAcquire()) {
+    boolean backup = isForBackup(checkpoint.nodeId);
+    Semaphore permits = backup ? backupStreams : streams;
+    if (!permits.tryAcquire()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d checkpoint files are already being sent".formatted(config.streams()));
+          RETRY_AFTER_MS,
+          "%d checkpoint files are already being sent"
+              .formatted(backup ? MAX_BACKUP_STREAMS : config.streams()));
     }
     try {
       return new ChunkReader(
@@ -294,9 +312,9 @@ public final class CheckpointServer implements AutoCloseable {
             checkpoint.markUsed(nanoTime.getAsLong());
             bytesSent.addAndGet(sent);
           },
-          streams::release);
+          permits::release);
     } catch (IOException e) {
-      streams.release();
+      permits.release();
       throw e;
     }
   }

@@ -11,6 +11,7 @@ import io.grpc.ServerServiceDefinition;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -98,10 +99,11 @@ final class ServiceRegistry extends HandlerRegistry {
   /**
    * Returns whether the gRPC method stays available while client calls are rejected. A member that
    * is waiting for a new primary must still accept the administrative requests that recover the
-   * cluster: promotion, resync and rollback.
+   * cluster: promotion, resync, rollback and backup.
    */
   private static boolean isAlwaysServed(String service, String method) {
     return service.equals(NodeGrpc.SERVICE_NAME)
+        || service.equals(SnapshotsGrpc.SERVICE_NAME)
         || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());

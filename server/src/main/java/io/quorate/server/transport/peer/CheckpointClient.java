@@ -3,11 +3,11 @@ package io.quorate.server.transport.peer;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
-import io.quorate.proto.internal.v1.CheckpointChunk;
-import io.quorate.proto.internal.v1.CheckpointCloseRequest;
 import io.quorate.proto.internal.v1.CheckpointOpenRequest;
-import io.quorate.proto.internal.v1.CheckpointReadRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.CheckpointChunk;
+import io.quorate.proto.v1.CheckpointCloseRequest;
+import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
 import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.ChunkStream;
@@ -35,9 +35,9 @@ public final class CheckpointClient implements CheckpointDownloadClient {
    * How long to wait for another node to prepare a snapshot for download. The timeout is long
    * because that node reads all of its data to create the snapshot.
    */
-  private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(10);
+  static final Duration OPEN_TIMEOUT = Duration.ofMinutes(10);
 
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final Function<String, ? extends Channel> channels;
   private final Supplier<String> nodeId;
@@ -105,7 +105,8 @@ public final class CheckpointClient implements CheckpointDownloadClient {
     return NodeGrpc.newBlockingV2Stub(channels.apply(address));
   }
 
-  private record Stream(BlockingClientCall<?, CheckpointChunk> call, Duration chunkTimeout)
+  /** Reads the chunks of one file from a gRPC call. */
+  record Stream(BlockingClientCall<?, CheckpointChunk> call, Duration chunkTimeout)
       implements ChunkStream {
     @Override
     public Optional<Chunk> next() throws IOException {

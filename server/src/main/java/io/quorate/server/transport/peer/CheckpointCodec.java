@@ -2,9 +2,9 @@ package io.quorate.server.transport.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.CheckpointChunk;
-import io.quorate.proto.internal.v1.CheckpointFile;
-import io.quorate.proto.internal.v1.CheckpointManifest;
+import io.quorate.proto.v1.CheckpointChunk;
+import io.quorate.proto.v1.CheckpointFile;
+import io.quorate.proto.v1.CheckpointManifest;
 import io.quorate.server.replication.snapshot.Chunk;
 import io.quorate.server.replication.snapshot.Manifest;
 import io.quorate.server.replication.snapshot.ManifestFile;

@@ -2,12 +2,12 @@ package io.quorate.server.transport.peer;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointChunk;
-import io.quorate.proto.internal.v1.CheckpointCloseReply;
-import io.quorate.proto.internal.v1.CheckpointCloseRequest;
-import io.quorate.proto.internal.v1.CheckpointManifest;
 import io.quorate.proto.internal.v1.CheckpointOpenRequest;
-import io.quorate.proto.internal.v1.CheckpointReadRequest;
+import io.quorate.proto.v1.CheckpointChunk;
+import io.quorate.proto.v1.CheckpointCloseReply;
+import io.quorate.proto.v1.CheckpointCloseRequest;
+import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.replication.snapshot.CheckpointServer;

@@ -17,8 +17,17 @@ import org.slf4j.LoggerFactory;
 public final class NodeChannels implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeChannels.class);
 
-  private final Dialer dialer = Dialer.plaintext();
+  private final Dialer dialer;
   private final ConcurrentMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+  /** Creates a cache of plaintext channels. */
+  public NodeChannels() {
+    this(Dialer.plaintext());
+  }
+
+  public NodeChannels(Dialer dialer) {
+    this.dialer = dialer;
+  }
 
   /**
    * Returns the long-lived channel to an address. Resets the channel's reconnect backoff, which

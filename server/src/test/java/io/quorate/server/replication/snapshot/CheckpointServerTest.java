@@ -115,10 +115,10 @@ class CheckpointServerTest {
 
   @Test
   void aBackupDoesNotCountTowardTheMemberLimit() throws IOException {
-    Manifest backup = server.open(GROUP, CheckpointServer.idForBackup());
+    Manifest backup = server.open(GROUP, CheckpointServer.idForBackup("job"));
     server.open(GROUP, "b");
     server.open(GROUP, "c");
-    String next = CheckpointServer.idForBackup();
+    String next = CheckpointServer.idForBackup("next");
     assertEquals(
         ErrorCode.OVERLOADED,
         code(assertThrows(RequestException.class, () -> server.open(GROUP, next))));
@@ -150,7 +150,7 @@ class CheckpointServerTest {
             TransferConfig.DEFAULT,
             now::get)) {
       assertTrue(other.open(GROUP, "b").files().contains(index));
-      assertFalse(other.open(GROUP, CheckpointServer.idForBackup()).files().contains(index));
+      assertFalse(other.open(GROUP, CheckpointServer.idForBackup("job")).files().contains(index));
     }
   }
 
@@ -170,7 +170,7 @@ class CheckpointServerTest {
                 group -> Optional.of(new CheckpointServer.Origin(state, slow, minimumIndex::get)),
                 TransferConfig.DEFAULT);
         var threads = Executors.newSingleThreadExecutor()) {
-      var backup = threads.submit(() -> both.open(GROUP, CheckpointServer.idForBackup()));
+      var backup = threads.submit(() -> both.open(GROUP, CheckpointServer.idForBackup("job")));
       started.await();
       assertTimeoutPreemptively(Duration.ofSeconds(20), () -> both.open(GROUP, "b"));
       served.complete(null);
