@@ -1,5 +1,15 @@
 package io.quorate.cli;
 
+import picocli.CommandLine.Mixin;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
+import io.quorate.harness.local.LocalCluster;
+import io.quorate.harness.local.ClusterFile;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.QuorateClient;
 import io.quorate.cli.output.Output;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +46,8 @@ import picocli.CommandLine.ScopeType;
       "  quorate up && quorate kv put user:1 Ada && quorate kv get user:1"
     })
 public final class QuorateCommand extends CommandGroup {
-  static final String ENDPOINTS_VARIABLE = "QUORATE_ENDPOINTS";
+  private static final Path DEFAULT_DATA = Path.of(".quorate");
+  private static final String ENDPOINTS_VARIABLE = "QUORATE_ENDPOINTS";
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -56,10 +67,22 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT,…",
       description = {
-        "Node addresses, each with an optional http:// prefix. One reachable node is enough.",
+        "Node addresses, each with an optional http:// or https:// prefix. One reachable node is"
+ + " enough.",
         "Default: $" + ENDPOINTS_VARIABLE + " if set, otherwise the ports of a local cluster."
       })
   private @Nullable String endpoints;
+
+  @Option(
+      names = "--data",
+      scope = ScopeType.INHERIT,
+      paramLabel = "DIR",
+      description =
+          "Directory of the local cluster (default: .quorate in the working directory). Client"
+              + " commands take their endpoints and certificates from it.")
+  private @Nullable Path data;
+
+  @Mixin private SecurityOptions security = new SecurityOptions();
 
   @Option(
       names = "--timeout",
@@ -115,8 +138,37 @@ public final class QuorateCommand extends CommandGroup {
     return new Output(terminal, format == null ? Output.Format.TABLE : format);
   }
 
+  /** Returns the directory of the local cluster, which may not exist. */
+  public Path dataDirectory() {
+    return (data == null ? DEFAULT_DATA : data).toAbsolutePath().normalize();
+  }
+
+  /** Returns whether {@code --data} was specified. */
+  public boolean hasDataOption() {
+    return data != null;
+  }
+
+  /** Returns whether {@code --tls} was specified. */
+  public boolean hasTlsOption() {
+    return security.tls();
+  }
+
+  /**
+   * Returns the endpoints to connect to. They come from the first of: {@code --endpoints}, {@code
+   * --data}, {@code QUORATE_ENDPOINTS}, a secured local cluster in the default directory, and the
+   * default ports.
+   */
   public List<String> endpoints() {
-    return explicitEndpoints().orElseGet(() -> split(DEFAULT_ENDPOINTS));
+    if (endpoints == null && data != null) {
+      try {
+        return LocalCluster.open(dataDirectory(), terminal.environment()).endpoints();
+      } catch (IOException e) {
+        throw CommandFailure.failed("cannot read the cluster in " + dataDirectory() + ": " + e);
+      }
+    }
+    return explicitEndpoints()
+        .or(() -> securedLocalCluster().map(ClusterFile::endpoints))
+        .orElseGet(() -> split(DEFAULT_ENDPOINTS));
   }
 
   /**
@@ -124,6 +176,10 @@ public final class QuorateCommand extends CommandGroup {
    * neither is set.
    */
   public Optional<List<String>> explicitEndpoints() {
+    return endpointsText().map(QuorateCommand::split);
+  }
+
+  private Optional<String> endpointsText() {
     var given = endpoints != null ? endpoints : terminal.environment().get(ENDPOINTS_VARIABLE);
     if (given != null && given.isBlank()) {
       throw CommandFailure.of(
@@ -132,17 +188,63 @@ public final class QuorateCommand extends CommandGroup {
           ENDPOINTS_VARIABLE
               + " is empty; set it to HOST:PORT,… or unset it to use the default endpoints");
     }
-    return Optional.ofNullable(given).map(QuorateCommand::split);
+    return Optional.ofNullable(given);
   }
 
+  /** Accepts {@code http://} and {@code https://} before {@code HOST:PORT}, as etcdctl does. */
   private static List<String> split(String text) {
-    return Arrays.stream(text.split(",")).map(QuorateCommand::hostAndPort).toList();
+    return Arrays.stream(text.split(","))
+        .map(String::strip)
+        .map(each -> each.contains("://") ? each.replaceAll("^https?://|/$", "") : each)
+        .toList();
   }
 
-  /** Accepts {@code http://HOST:PORT} as well as {@code HOST:PORT}, as etcdctl does. */
-  private static String hostAndPort(String endpoint) {
-    var text = endpoint.strip();
-    return text.startsWith("http://") ? text.replaceAll("^http://|/$", "") : text;
+  /**
+   * Returns the local cluster if it was created with {@code up --tls}. Without {@code --data}, a
+   * stopped cluster is ignored, because another cluster may now use its ports.
+   */
+  private Optional<ClusterFile> securedLocalCluster() {
+    // This check is much cheaper than parsing cluster.json, which plaintext commands never need.
+    if (!Files.isDirectory(ClusterFile.certificatesIn(dataDirectory()).path())) {
+      return Optional.empty();
+    }
+    try {
+      return ClusterFile.load(dataDirectory())
+          .filter(ClusterFile::tls)
+          .filter(file -> data != null || file.nodes().stream().anyMatch(node -> node.pid() != 0));
+    } catch (IOException e) {
+      throw CommandFailure.failed("cannot read the cluster in " + dataDirectory() + ": " + e);
+    }
+  }
+
+  /** Returns a builder with the endpoints, timeout, TLS options and credentials of this command. */
+  public QuorateClientBuilder clientBuilder() {
+    return clientBuilder(endpoints());
+  }
+
+  /**
+   * Returns a builder for the given endpoints. The certificates of a local cluster are used only
+   * if all the endpoints belong to it.
+   */
+  public QuorateClientBuilder clientBuilder(List<String> addresses) {
+    var builder = QuorateClient.builder().endpoints(addresses).timeout(timeout());
+    var https =
+        explicitEndpoints().equals(Optional.of(addresses))
+            && endpointsText().orElse("").contains("https://");
+    var local =
+        securedLocalCluster().filter(file -> file.owns(addresses)).flatMap(ClusterFile::adminTls);
+    security.applyTo(builder, terminal.environment(), https, local);
+    return builder;
+  }
+
+  /** Returns the options that were specified to select a cluster and authenticate, with values. */
+  Map<String, List<String>> connectionOptions() {
+    var options = new LinkedHashMap<String, List<String>>();
+    if (endpoints != null) options.put("--endpoints", List.of(endpoints));
+    if (data != null) options.put("--data", List.of(data.toString()));
+    if (security.tls()) options.put("--tls", List.of());
+    security.files().forEach((option, file) -> options.put(option, List.of(file.toString())));
+    return options;
   }
 
   public Duration timeout() {
@@ -150,9 +252,8 @@ public final class QuorateCommand extends CommandGroup {
   }
 
   /**
-   * Prepends this command's {@code --output} and {@code --timeout} options to a command line
-   * entered in {@code quorate shell}. An option that the command line already contains is not
-   * added.
+   * Prepends this command's global options to a command line entered in {@code quorate shell}. An
+   * option that the command line already contains is not added.
    */
   List<String> withInheritedOptions(List<String> words) {
     var all = new ArrayList<String>();
@@ -162,6 +263,14 @@ public final class QuorateCommand extends CommandGroup {
     if (timeout != null && !words.contains("--timeout")) {
       all.addAll(List.of("--timeout", timeout.toMillis() + "ms"));
     }
+    connectionOptions()
+        .forEach(
+            (option, values) -> {
+              if (words.stream().noneMatch(w -> w.equals(option) || w.startsWith(option + "="))) {
+                all.add(option);
+                all.addAll(values);
+              }
+            });
     all.addAll(words);
     return all;
   }

@@ -32,6 +32,15 @@ final class ServerCommand extends Subcommand {
 
   @Override
   public Integer call() {
+    // Ignoring these options would start a node without the protection that the user asked for.
+    for (var option : root().connectionOptions().keySet()) {
+      if (!option.equals("--endpoints")) {
+        throw usage(
+            option
+                + " does not apply to `server`; use settings such as tls.cert_path and"
+                + " node.data_dir");
+      }
+    }
     return io.quorate.server.Main.run(config, settings);
   }
 }

@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -19,8 +18,8 @@ import picocli.CommandLine.Command;
           + " command. Type exit or press Ctrl-D to quit.",
       "When reading from a pipe, the shell stops at the first failed command and returns its exit"
           + " code.",
-      "Use quotes or \\ to preserve spaces, and # to start a comment. --endpoints applies to all"
-          + " commands."
+      "Use quotes or \\ to preserve spaces, and # to start a comment. Global options, such as"
+          + " --endpoints and --cacert, apply to all commands."
     },
     footer = {
       "",
@@ -33,11 +32,10 @@ final class ShellCommand extends Subcommand {
 
   @Override
   public Integer call() throws IOException {
-    var child = childTerminal();
     if (terminal().interactive()) {
-      try (var editor = new LineEditor(Main.commandLine(child).getCommandSpec())) {
+      try (var editor = new LineEditor(Main.commandLine(terminal()).getCommandSpec())) {
         for (var line = editor.readLine(PROMPT); line != null; line = editor.readLine(PROMPT)) {
-          if (run(child, line) < 0) break;
+          if (run(line) < 0) break;
         }
       }
       return ExitCode.OK;
@@ -45,7 +43,7 @@ final class ShellCommand extends Subcommand {
     var number = 0L;
     for (var line = readLine(); line != null; line = readLine()) {
       number++;
-      var code = run(child, line);
+      var code = run(line);
       if (code < 0) break;
       if (code != ExitCode.OK) {
         output().note("quorate: line " + number + " failed; the remaining lines were skipped");
@@ -55,28 +53,18 @@ final class ShellCommand extends Subcommand {
     return ExitCode.OK;
   }
 
-  private Terminal childTerminal() {
-    var environment = new HashMap<>(terminal().environment());
-    root()
-        .explicitEndpoints()
-        .ifPresent(
-            all -> environment.put(QuorateCommand.ENDPOINTS_VARIABLE, String.join(",", all)));
-    return new Terminal(
-        terminal().in(), terminal().out(), terminal().err(), environment, terminal().interactive());
-  }
-
   /** Runs one line and returns its exit code, or a negative value if the shell should exit. */
-  private int run(Terminal child, String line) {
+  private int run(String line) {
     List<String> words;
     try {
       words = words(line);
     } catch (IllegalArgumentException e) {
-      child.err().println("quorate: " + e.getMessage());
+      terminal().err().println("quorate: " + e.getMessage());
       return ExitCode.USAGE;
     }
     if (words.isEmpty()) return ExitCode.OK;
     if (words.equals(List.of("exit")) || words.equals(List.of("quit"))) return -1;
-    return Main.run(child, root().withInheritedOptions(words).toArray(String[]::new));
+    return Main.run(terminal(), root().withInheritedOptions(words).toArray(String[]::new));
   }
 
   private @Nullable String readLine() throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.tls.TlsConfigException;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateClient;
 import java.util.concurrent.Callable;
@@ -49,11 +50,9 @@ public abstract class Subcommand implements Callable<Integer> {
   /** Creates a client for the configured endpoints. The caller must close the client. */
   protected final QuorateClient connect() {
     try {
-      return QuorateClient.builder()
-          .endpoints(root().endpoints())
-          .timeout(root().timeout())
-          .clientName("quorate-cli")
-          .build();
+      return root().clientBuilder().clientName("quorate-cli").build();
+    } catch (TlsConfigException e) {
+      throw CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       throw usage(String.valueOf(e.getMessage()));
     }

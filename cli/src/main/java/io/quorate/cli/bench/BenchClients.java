@@ -1,5 +1,6 @@
 package io.quorate.cli.bench;
 
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.load.KeyPreloader;
 import io.quorate.harness.load.QuorateLoadTarget;
@@ -28,9 +29,9 @@ final class BenchClients implements AutoCloseable {
    *
    * @throws IllegalArgumentException if an endpoint is invalid
    */
-  static BenchClients open(BenchConfig config) {
+  static BenchClients open(BenchConfig config, QuorateClientBuilder builder) {
     var all = new ArrayList<QuorateClient>();
-    for (var i = 0; i < config.connections(); i++) all.add(open(config, maxInFlight(config)));
+    for (var i = 0; i < config.connections(); i++) all.add(open(config, builder, maxInFlight(config)));
     return new BenchClients(all);
   }
 
@@ -48,10 +49,9 @@ final class BenchClients implements AutoCloseable {
    * and handing them to another thread would cost more than running them. As a further benefit,
    * when a batch of responses arrives, the follow-up requests are sent as one batch too.
    */
-  private static QuorateClient open(BenchConfig config, int maxInFlight) {
+  private static QuorateClient open(BenchConfig config, QuorateClientBuilder builder, int maxInFlight) {
     var bytes = (long) maxInFlight * (config.plan().valueSize() + CALL_OVERHEAD_BYTES);
-    return QuorateClient.builder()
-        .endpoints(config.endpoints())
+    return builder
         .timeout(config.times().callTimeout())
         .clientName("quorate-bench")
         .maxInFlight(maxInFlight)

@@ -1,5 +1,6 @@
 package io.quorate.cli.bench;
 
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
@@ -34,9 +35,9 @@ final class BenchRun {
   }
 
   /** Runs the benchmark, prints the results and returns the exit code. */
-  int run() throws InterruptedException {
+  int run(QuorateClientBuilder builder) throws InterruptedException {
     try (var shutdown = new ShutdownHandler();
-        var clients = BenchClients.open(config);
+        var clients = BenchClients.open(config, builder);
         var keys = new BenchKeys(clients.first().kv(), config, shutdown, output::note)) {
       var targets = clients.targets(config.workload());
       var loaded =

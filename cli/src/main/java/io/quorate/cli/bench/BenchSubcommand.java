@@ -12,7 +12,7 @@ abstract class BenchSubcommand extends Subcommand {
 
   @Override
   public final Integer call() throws InterruptedException {
-    return new BenchRun(config(), terminal(), output()).run();
+    return new BenchRun(config(), terminal(), output()).run(root().clientBuilder());
   }
 
   private BenchConfig config() {

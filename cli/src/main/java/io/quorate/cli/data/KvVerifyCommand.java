@@ -80,10 +80,9 @@ final class KvVerifyCommand extends ClientCommand {
 
   private NodeKeyVerifier reader(NodeStatus node) {
     var client =
-        QuorateClient.builder()
+        root().clientBuilder()
             .endpoints(node.address())
             .discover(false)
-            .timeout(root().timeout())
             .consistency(consistency.toClient())
             .build();
     return new NodeKeyVerifier(node.name(), client, window);

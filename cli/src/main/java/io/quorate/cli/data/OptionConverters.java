@@ -31,6 +31,10 @@ final class OptionConverters {
   static final class TokenText implements ITypeConverter<ConsistencyToken> {
     @Override
     public ConsistencyToken convert(String text) {
+      if (text.startsWith("qt_")) {
+        throw new TypeConversionException(
+            "expected a consistency token, but found a bearer token; use --token-file for it");
+      }
       return parse(text, ConsistencyToken::parse);
     }
   }

@@ -4,7 +4,6 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
-import io.quorate.cli.local.DataDirectoryOption;
 import io.quorate.harness.drill.Drill;
 import io.quorate.harness.drill.DrillRun;
 import io.quorate.harness.drill.ReportFile;
@@ -27,7 +26,6 @@ import java.util.Optional;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -59,8 +57,6 @@ final class DrillRunCommand extends Subcommand {
   private static final Duration DEFAULT_MAX_GAP = Duration.ofSeconds(5);
 
   private static final int SEED_BOUND = 1_000_000;
-
-  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
   @Parameters(
       paramLabel = "NAME",
@@ -154,36 +150,33 @@ final class DrillRunCommand extends Subcommand {
   }
 
   private DrillRun.Config config(Drill drill, Path historyPath) throws IOException {
-    var local = LocalCluster.find(data.path(), terminal().environment());
+    var local = LocalCluster.find(root().dataDirectory(), terminal().environment());
     var given = root().explicitEndpoints();
-    var host = local.filter(cluster -> given.isEmpty() || ownsEndpoints(cluster, given.get()));
+    var host = local.filter(cluster -> given.isEmpty() || cluster.file().owns(given.get()));
     if (drill.needsHost() && host.isEmpty()) throw localClusterRequired(drill, local, given);
     var files = new ArrayList<>(List.of(historyPath));
     if (report != null) files.add(report.toAbsolutePath().normalize());
+    var endpoints = given.or(() -> host.map(LocalCluster::endpoints)).orElseGet(root()::endpoints);
     return new DrillRun.Config(
         drill,
         drill::plan,
         seed != null ? seed : new Random().nextInt(SEED_BOUND),
         maxGap,
         root().timeout(),
-        given.or(() -> host.map(LocalCluster::endpoints)).orElseGet(root()::endpoints),
+        () -> root().clientBuilder(endpoints),
         host,
         historyPath,
         files,
         output()::note);
   }
 
-  private static boolean ownsEndpoints(LocalCluster cluster, List<String> endpoints) {
-    return cluster.endpoints().containsAll(endpoints);
-  }
-
   private CommandFailure localClusterRequired(
       Drill drill, Optional<LocalCluster> local, Optional<List<String>> given) {
     var reason =
         local.isEmpty()
-            ? "there is none in " + data.path() + " (use --data to specify another directory)"
+            ? "there is none in " + root().dataDirectory() + " (use --data to specify another directory)"
             : "the endpoints %s do not belong to the local cluster in %s"
-                .formatted(String.join(",", given.orElse(List.of())), data.path());
+                .formatted(String.join(",", given.orElse(List.of())), root().dataDirectory());
     return CommandFailure.of(
         ExitCode.REFUSED,
         "REFUSED",

@@ -7,7 +7,6 @@ import io.quorate.harness.local.LocalCluster;
 import io.quorate.json.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -20,11 +19,9 @@ import picocli.CommandLine.Option;
             + " running after the grace period.",
     footer = {"", "Example:", "  quorate down --wipe"})
 public final class DownCommand extends Subcommand {
-  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
-
   @Option(
       names = "--wipe",
-      description = "Also deletes the data, configuration and logs of all nodes.")
+      description = "Also deletes the data, configuration, certificates and logs of all nodes.")
   private boolean wipe;
 
   @Option(
@@ -36,7 +33,7 @@ public final class DownCommand extends Subcommand {
 
   @Override
   public Integer call() throws Exception {
-    var cluster = LocalCluster.open(data.path(), terminal().environment());
+    var cluster = LocalCluster.open(root().dataDirectory(), terminal().environment());
     var outcomes = cluster.stop(cluster.file().nodes(), grace);
     if (wipe) cluster.wipe();
     if (output().json()) {
@@ -49,7 +46,7 @@ public final class DownCommand extends Subcommand {
       output().document(Json.fields().add("nodes", nodes).add("wiped", wipe));
     } else {
       outcomes.forEach((node, outcome) -> output().line(node + " " + outcome));
-      if (wipe) output().line("wiped " + data.path());
+      if (wipe) output().line("wiped " + root().dataDirectory());
     }
     return ExitCode.OK;
   }

@@ -5,13 +5,10 @@ import io.quorate.cli.Subcommand;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.json.Json;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The base class of the commands that act on the process of one local node. */
 abstract class NodeSubcommand extends Subcommand {
-  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
-
   @Parameters(paramLabel = "NODE", description = "Name of the node, such as n1.")
   private String name = "";
 
@@ -20,7 +17,7 @@ abstract class NodeSubcommand extends Subcommand {
 
   @Override
   public final Integer call() throws Exception {
-    var cluster = LocalCluster.open(data.path(), terminal().environment());
+    var cluster = LocalCluster.open(root().dataDirectory(), terminal().environment());
     var before = cluster.node(name);
     var state = act(cluster, before);
     var node = cluster.node(name);

@@ -1,5 +1,6 @@
 package io.quorate.cli.local;
 
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.backup.BackupProgressPrinter;
@@ -28,7 +29,6 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements {@code quorate up}, which creates a local cluster or restarts its stopped nodes. */
@@ -38,9 +38,12 @@ import picocli.CommandLine.Option;
       "Starts a local cluster as background processes and waits until it accepts writes.",
       "Each node uses three consecutive ports (gRPC, Raft, HTTP). Node n1 starts at the base port,"
           + " n2 at the base port + 10, and so on.",
+      "With --tls, creates a CA and certificates in DIR/tls, and the nodes require TLS and enforce"
+          + " access control. Commands that address this cluster then authenticate as the user"
+          + " admin.",
       "If the cluster already exists, starts any stopped nodes. The default --timeout is 60s."
     },
-    footer = {"", "Example:", "  quorate up --nodes 3 --learners 1"})
+    footer = {"", "Examples:", "  quorate up --nodes 3 --learners 1", "  quorate up --tls"})
 public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
   private static final int DEFAULT_NODES = 3;
@@ -61,8 +64,6 @@ public final class UpCommand extends Subcommand {
 
   private static final String CLUSTER = "cluster";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
-
-  @Mixin private DataDirectoryOption data = new DataDirectoryOption();
 
   @Option(
       names = "--nodes",
@@ -139,7 +140,7 @@ public final class UpCommand extends Subcommand {
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
     LocalCluster cluster;
-    try (var _ = ClusterLock.acquire(data.path())) {
+    try (var _ = ClusterLock.acquire(root().dataDirectory())) {
       cluster = configure();
     }
     cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
@@ -149,24 +150,45 @@ public final class UpCommand extends Subcommand {
 
   /** Creates the cluster's files, or applies the command-line options to the existing ones. */
   private LocalCluster configure() throws IOException {
-    var existing = ClusterFile.load(data.path());
+    var existing = ClusterFile.load(root().dataDirectory());
     if (restore != null && existing.isPresent()) {
       throw usage(
           "--restore creates a new cluster, but %s already contains one; use --data DIR to choose another directory"
-              .formatted(data.path()));
+              .formatted(root().dataDirectory()));
     }
-    var file = existing.isPresent() ? reconfigure(existing.get()) : newCluster();
+    var file = applyTls(existing.isPresent() ? reconfigure(existing.get()) : newCluster());
+    var secured = existing.filter(before -> before.tls() != file.tls()).isPresent();
     var moved = existing.filter(before -> before.basePort() != file.basePort()).isPresent();
-    var changed = moved || !settings.isEmpty() || !unset.isEmpty();
+    var changed = moved || secured || !settings.isEmpty() || !unset.isEmpty();
     if (changed) NodeConfigFile.check(file, terminal().environment());
     var cluster = new LocalCluster(terminal().environment(), file);
     cluster.requireFreePorts(cluster.stoppedNodes());
+    cluster.createCertificates();
     if (restore != null) restore(cluster, restore);
     if (existing.isEmpty() || changed) {
       cluster.writeConfigs();
       file.save();
     }
     return cluster;
+  }
+
+  /**
+   * Applies {@code --tls}. A running plaintext cluster can only be switched through a transitional
+   * {@code tls.mode}, because a node that requires TLS cannot reach nodes that do not offer it.
+   */
+  private ClusterFile applyTls(ClusterFile file) {
+    if (!root().hasTlsOption() || file.tls()) return file;
+    var secured = file.withTls();
+    if (secured.clientsUseTls() && isRunning(file)) {
+      throw usage(
+          "the cluster in %s is running without TLS; stop it with `quorate down --data %s` first, or begin a rolling migration with --set tls.mode=allow"
+              .formatted(file.directory(), file.directory()));
+    }
+    return secured;
+  }
+
+  private static boolean isRunning(ClusterFile file) {
+    return file.nodes().stream().anyMatch(node -> NodeProcess.find(node).isPresent());
   }
 
   private void restore(LocalCluster cluster, String repository) throws IOException {
@@ -227,7 +249,7 @@ public final class UpCommand extends Subcommand {
               + " learners");
     }
     requireQuorum(requested, voters + nonVoters - 1);
-    var file = ClusterFile.of(data.path(), voters, nonVoters, port, settings);
+    var file = ClusterFile.of(root().dataDirectory(), voters, nonVoters, port, settings);
     return requireValidPorts(witness ? file.withAddedNode(IntendedRole.WITNESS) : file);
   }
 
@@ -270,7 +292,7 @@ public final class UpCommand extends Subcommand {
     if (mode != null && !mode.equals(file.mode())) {
       throw usage(
           "the cluster in %s uses %s mode, which `up` cannot change"
-              .formatted(data.path(), file.mode()));
+              .formatted(root().dataDirectory(), file.mode()));
     }
     var primary = file.mode().equals(ClusterFile.PRIMARY_REPLICA);
     requireSame("--nodes", nodes, file.voters() + (primary ? file.learners() : 0));
@@ -287,7 +309,7 @@ public final class UpCommand extends Subcommand {
     if (!before.equals(now)) {
       throw usage(
           "the data in %s was created with %s \"%s\" and cannot be changed to \"%s\""
-              .formatted(data.path(), key, before, now));
+              .formatted(root().dataDirectory(), key, before, now));
     }
   }
 
@@ -297,10 +319,10 @@ public final class UpCommand extends Subcommand {
    */
   private ClusterFile applyBasePort(ClusterFile file) {
     if (basePort == null || basePort == file.basePort()) return file;
-    if (file.nodes().stream().anyMatch(node -> NodeProcess.find(node).isPresent())) {
+    if (isRunning(file)) {
       throw usage(
           "the cluster in %s is running with base port %d; stop it with `quorate down --data %s` first"
-              .formatted(data.path(), file.basePort(), data.path()));
+              .formatted(root().dataDirectory(), file.basePort(), root().dataDirectory()));
     }
     return requireValidPorts(file.withBasePort(basePort));
   }
@@ -318,7 +340,7 @@ public final class UpCommand extends Subcommand {
     if (requested != null && requested != actual) {
       throw usage(
           "the cluster in %s was created with %s %d, not %d; use --data DIR to start another cluster in a different directory"
-              .formatted(data.path(), option, actual, requested));
+              .formatted(root().dataDirectory(), option, actual, requested));
     }
   }
 
@@ -331,6 +353,7 @@ public final class UpCommand extends Subcommand {
                   .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
                   .add("endpoints", file.endpoints())
                   .add("data_dir", file.directory().toString())
+                  .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
                   .add("took_ms", elapsed.toMillis()));
       return;
     }
@@ -338,11 +361,11 @@ public final class UpCommand extends Subcommand {
     for (var node : file.nodes()) {
       output()
           .line(
-              "  %s  gRPC %s  HTTP http://%s  process %d%s"
+              "  %s  gRPC %s  HTTP %s  process %d%s"
                   .formatted(
                       node.name(),
                       node.grpc(),
-                      node.http(),
+                      file.httpUrl(node),
                       node.pid(),
                       // Do not label nodes as primary or replica, because a promotion may have
                       // changed these roles.
@@ -356,11 +379,12 @@ public final class UpCommand extends Subcommand {
   }
 
   private String nextSteps(ClusterFile file) {
+    var dataOption = root().hasDataOption() ? " --data " + file.directory() : "";
+    if (file.adminTls().isPresent()) return nextStepsWithTls(file, dataOption);
     var exportLine =
         file.basePort() == DEFAULT_BASE_PORT
             ? ""
             : "  export QUORATE_ENDPOINTS=" + String.join(",", file.endpoints()) + "\n";
-    var dataOption = data.isDefault() ? "" : " --data " + file.directory();
     return "Try next:\n"
         + exportLine
         + "  %s kv put user:1 Ada\n".formatted(CliCommandName.NAME)
@@ -372,5 +396,26 @@ public final class UpCommand extends Subcommand {
         + "  %s down".formatted(CliCommandName.NAME)
         + dataOption
         + "\n";
+  }
+
+  private static String nextStepsWithTls(ClusterFile file, String dataOption) {
+    var tls = file.certificates();
+    return """
+        The certificates are in %3$s. These commands run as the user admin.
+        Try next:
+          %1$s kv put user:1 Ada%2$s
+          %1$s auth whoami%2$s
+          %1$s status%2$s
+          curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
+          %1$s down%2$s
+        """
+        .formatted(
+            CliCommandName.NAME,
+            dataOption,
+            tls.path(),
+            tls.ca(),
+            tls.certificate(CertificateDirectory.ADMIN),
+            tls.key(CertificateDirectory.ADMIN),
+            file.httpUrl(file.nodes().getFirst()));
   }
 }

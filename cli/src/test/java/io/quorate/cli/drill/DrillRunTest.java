@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.QuorateClient;
 import io.quorate.cli.FakeCluster;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.drill.Drill;
@@ -91,7 +92,7 @@ class DrillRunTest {
             1,
             Duration.ofMinutes(1),
             Duration.ofSeconds(2),
-            List.of(cluster.endpoints().split(",")),
+            () -> QuorateClient.builder().endpoints(cluster.endpoints().split(",")),
             Optional.empty(),
             directory.resolve("history.jsonl"),
             List.of(),

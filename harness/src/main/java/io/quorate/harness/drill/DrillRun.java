@@ -1,5 +1,7 @@
 package io.quorate.harness.drill;
 
+import java.util.function.Supplier;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.checker.history.History;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
@@ -68,6 +70,7 @@ public final class DrillRun {
    *
    * @param plan the function that chooses the faults from the current cluster state
    * @param timeout the timeout of each workload request
+   * @param clients the source of builders that have the endpoints and credentials of the cluster
    * @param history the history file to create
    * @param progress the consumer of human-readable progress messages
    */
@@ -77,7 +80,7 @@ public final class DrillRun {
       long seed,
       Duration maxGap,
       Duration timeout,
-      List<String> endpoints,
+      Supplier<QuorateClientBuilder> clients,
       Optional<LocalCluster> host,
       Path history,
       List<Path> outputFiles,
@@ -102,7 +105,7 @@ public final class DrillRun {
 
   /** Runs a drill and returns its report. */
   public static DrillReport of(Config config) throws Exception {
-    var builder = QuorateClient.builder().endpoints(config.endpoints()).timeout(config.timeout());
+    var builder = config.clients().get().timeout(config.timeout());
     try (var cluster = builder.clientName("quorate-drill-admin").build()) {
       return new DrillRun(config, cluster).run();
     }
@@ -178,8 +181,7 @@ public final class DrillRun {
     var hook = new Thread(this::onShutdown, "drill-undo");
     Runtime.getRuntime().addShutdownHook(hook);
     var client =
-        QuorateClient.builder()
-            .endpoints(config.endpoints())
+        config.clients().get()
             .timeout(config.timeout())
             .clientName("quorate-drill")
             .writeConcern(WriteConcern.COMMITTED)

@@ -77,7 +77,7 @@ public final class AotTrainingRun {
     var starts = nodes.stream().map(AotTrainingRun::start).toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(starts).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     for (var local : cluster.nodes()) {
-      awaitWritable(local);
+      awaitWritable(new NodeHttpClient(cluster), local);
     }
     runWorkload(cluster.endpoints(), operations, promotes);
     nodes.forEach(Node::close);
@@ -98,9 +98,9 @@ public final class AotTrainingRun {
   }
 
   /** Waits until the node accepts writes, using the same request as {@code quorate up}. */
-  private static void awaitWritable(LocalNode node) throws InterruptedException {
+  private static void awaitWritable(NodeHttpClient http, LocalNode node) throws InterruptedException {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (!Boolean.TRUE.equals(writable(node))) {
+    while (!Boolean.TRUE.equals(writable(http, node))) {
       if (System.nanoTime() > deadline) {
         throw new IllegalStateException("no leader within " + TIMEOUT);
       }
@@ -108,9 +108,9 @@ public final class AotTrainingRun {
     }
   }
 
-  private static @Nullable Object writable(LocalNode node) {
+  private static @Nullable Object writable(NodeHttpClient http, LocalNode node) {
     try {
-      return NodeHttpClient.get(node, "/writable").get("writable");
+      return http.get(node, "/writable").get("writable");
     } catch (IOException e) {
       return null;
     }

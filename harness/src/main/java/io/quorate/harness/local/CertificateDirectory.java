@@ -1,5 +1,8 @@
 package io.quorate.harness.local;
 
+import javax.net.ssl.SSLContext;
+import io.quorate.tls.TrustAnchors;
+import io.quorate.client.TlsOptions;
 import io.quorate.harness.HarnessException;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.CertifiedKey;
@@ -62,6 +65,16 @@ public record CertificateDirectory(Path path) {
       throw HarnessException.failed("the first certificate in " + ca() + " is not a CA");
     }
     return new CertificateAuthority(root);
+  }
+
+  /** Returns the options with which a client trusts this CA and authenticates as a user. */
+  public TlsOptions clientOptions(String user) {
+    return TlsOptions.trusting(ca()).withClientCertificate(certificate(user), key(user));
+  }
+
+  /** Returns a context for HTTPS clients that trusts this CA and presents the named certificate. */
+  public SSLContext sslContext(String name) {
+    return NodeHttpClient.sslContext(read(name), TrustAnchors.load(ca()));
   }
 
   /** Returns the settings with which a node uses its certificate, by dotted configuration key. */

@@ -1,5 +1,6 @@
 package io.quorate.harness.local;
 
+import io.quorate.client.TlsOptions;
 import io.quorate.harness.HarnessException;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
@@ -23,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * omits are derived from the node addresses.
  *
  * @param settings the settings that apply to all nodes, by dotted configuration key
+ * @param tls whether the nodes use the generated certificates in {@link #certificates}
  */
 public record ClusterFile(
-    Path directory, int basePort, Map<String, String> settings, List<LocalNode> nodes) {
+    Path directory, int basePort, Map<String, String> settings, List<LocalNode> nodes, boolean tls) {
   public static final String PRIMARY_REPLICA = "primary-replica";
 
   /** The setting that selects the replication mode. */
@@ -51,7 +53,7 @@ public record ClusterFile(
    */
   public static ClusterFile of(
       Path directory, int voters, int learners, int basePort, Map<String, String> settings) {
-    var cluster = new ClusterFile(directory, basePort, settings, List.of());
+    var cluster = new ClusterFile(directory, basePort, settings, List.of(), false);
     for (var i = 0; i < voters + learners; i++) {
       cluster = cluster.withAddedNode(i < voters ? IntendedRole.VOTER : IntendedRole.LEARNER);
     }
@@ -64,7 +66,55 @@ public record ClusterFile(
     var name = "n" + (nodes.size() + 1);
     var port = basePort + PORT_STRIDE * nodes.size();
     all.add(new LocalNode(name, intended, port, directory.resolve(name), 0, 0));
-    return new ClusterFile(directory, basePort, settings, all);
+    return new ClusterFile(directory, basePort, settings, all, tls);
+  }
+
+  /** Returns a copy whose nodes use generated certificates and enforce access control. */
+  public ClusterFile withTls() {
+    return new ClusterFile(directory, basePort, settings, nodes, true);
+  }
+
+  /** Returns the directory of the generated certificates, which exists only if {@link #tls}. */
+  public CertificateDirectory certificates() {
+    return certificatesIn(directory);
+  }
+
+  /** Returns the directory in which the local cluster in a directory keeps its certificates. */
+  public static CertificateDirectory certificatesIn(Path directory) {
+    return new CertificateDirectory(directory.resolve("tls"));
+  }
+
+  /** Returns the value of {@code tls.mode} on the nodes. */
+  public String tlsMode() {
+    return settings.getOrDefault(
+        "tls.mode", tls || settings.containsKey("tls.cert_path") ? "require" : "disabled");
+  }
+
+  /**
+   * Returns whether clients should connect with TLS. In mode {@code allow} they do not, because
+   * nodes that have not been restarted yet still accept only plaintext.
+   */
+  public boolean clientsUseTls() {
+    return List.of("prefer", "require").contains(tlsMode());
+  }
+
+  /** Returns the options with which a client connects as the administrator, if TLS is in use. */
+  public Optional<TlsOptions> adminTls() {
+    return tls && clientsUseTls()
+        ? Optional.of(certificates().clientOptions(CertificateDirectory.ADMIN))
+        : Optional.empty();
+  }
+
+  /** Returns whether all the given gRPC addresses are those of this cluster's nodes. */
+  public boolean owns(List<String> addresses) {
+    return addresses.stream()
+        .map(address -> address.replaceFirst("^localhost:", LocalNode.HOST + ":"))
+        .allMatch(endpoints()::contains);
+  }
+
+  /** Returns the base URL of a node's HTTP port. */
+  public String httpUrl(LocalNode node) {
+    return (clientsUseTls() ? "https://" : "http://") + node.http();
   }
 
   public String name() {
@@ -112,7 +162,7 @@ public record ClusterFile(
         directory,
         basePort,
         settings,
-        nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList());
+        nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList(), tls);
   }
 
   /** Returns a copy whose ports start at the given base port. */
@@ -122,7 +172,7 @@ public record ClusterFile(
       var nodePort = port + PORT_STRIDE * moved.size();
       moved.add(new LocalNode(node.name(), node.intended(), nodePort, node.directory(), 0, 0));
     }
-    return new ClusterFile(directory, port, settings, moved);
+    return new ClusterFile(directory, port, settings, moved, tls);
   }
 
   public ClusterFile withSettings(Map<String, String> added, Collection<String> removed) {
@@ -133,7 +183,7 @@ public record ClusterFile(
         .removeIf(
             key -> !added.containsKey(key) && replaced.contains(RenamedSettings.currentName(key)));
     all.putAll(added);
-    return new ClusterFile(directory, basePort, all, nodes);
+    return new ClusterFile(directory, basePort, all, nodes, tls);
   }
 
   /**
@@ -147,6 +197,7 @@ public record ClusterFile(
             .add("nodes", nodes.stream().map(LocalNode::toJson).toList())
             .add("mode", mode())
             .add("base_port", basePort)
+.add("tls", tls)
             .add("settings", settings);
     DurableFiles.replace(
         path(directory), (Json.text(document) + "\n").getBytes(StandardCharsets.UTF_8));
@@ -167,7 +218,8 @@ public record ClusterFile(
       var settings = new LinkedHashMap<String, String>();
       map(root.getOrDefault("settings", Map.of()))
           .forEach((key, value) -> settings.put(key, String.valueOf(value)));
-      return Optional.of(new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes));
+      var tls = Boolean.TRUE.equals(root.get("tls"));
+      return Optional.of(new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes, tls));
     } catch (IllegalArgumentException | com.fasterxml.jackson.core.JsonProcessingException e) {
       throw HarnessException.failed(path + " is not a valid cluster file: " + e.getMessage());
     }

@@ -1,5 +1,6 @@
 package io.quorate.harness.local;
 
+import javax.net.ssl.SSLException;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.text.DurationFormat;
 import java.io.IOException;
@@ -11,11 +12,13 @@ final class ClusterReadinessWaiter {
   private static final long POLL_INTERVAL_MS = 50;
 
   private final LocalCluster cluster;
+  private final NodeHttpClient http;
   private final Duration timeout;
   private String lastProblem = "no node has responded yet";
 
   ClusterReadinessWaiter(LocalCluster cluster, Duration timeout) {
     this.cluster = cluster;
+    this.http = new NodeHttpClient(cluster.file());
     this.timeout = timeout;
   }
 
@@ -38,9 +41,11 @@ final class ClusterReadinessWaiter {
 
   private boolean acceptsWrites(LocalNode node) {
     try {
-      var response = NodeHttpClient.get(node, "/writable");
+      var response = http.get(node, "/writable");
       if (Boolean.TRUE.equals(response.get("writable"))) return true;
       lastProblem = node.name() + " does not accept writes: " + response.get("reason");
+    } catch (SSLException e) {
+      lastProblem = "the TLS handshake with " + node.name() + " failed: " + e.getMessage();
     } catch (IOException e) {
       lastProblem = node.name() + " is not responding yet";
     }

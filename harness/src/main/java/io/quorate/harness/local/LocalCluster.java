@@ -1,5 +1,7 @@
 package io.quorate.harness.local;
 
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.QuorateClient;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.PortAllocator;
@@ -51,9 +53,15 @@ public final class LocalCluster {
       Map<String, String> settings,
       Map<String, String> environment)
       throws IOException {
-    var file = ClusterFile.of(directory, voters, learners, basePort, settings);
+    return create(ClusterFile.of(directory, voters, learners, basePort, settings), environment);
+  }
+
+  /** Writes the configuration of a new cluster, and its certificates if it uses TLS. */
+  public static LocalCluster create(ClusterFile file, Map<String, String> environment)
+      throws IOException {
     var cluster = new LocalCluster(environment, file);
-    try (var _ = ClusterLock.acquire(directory)) {
+    try (var _ = ClusterLock.acquire(file.directory())) {
+      cluster.createCertificates();
       cluster.writeConfigs();
       file.save();
     }
@@ -106,6 +114,13 @@ public final class LocalCluster {
   /** Returns the gRPC addresses of all nodes. */
   public List<String> endpoints() {
     return file.endpoints();
+  }
+
+  /** Returns a builder for a client of all nodes. With TLS, the client is the administrator. */
+  public QuorateClientBuilder clientBuilder() {
+    var builder = QuorateClient.builder().endpoints(endpoints());
+    file.adminTls().ifPresent(builder::tls);
+    return builder;
   }
 
   /**
@@ -204,7 +219,19 @@ public final class LocalCluster {
     for (var node : file.nodes()) NodeConfigFile.write(file, node);
   }
 
+  /**
+   * Creates the certificates that a cluster with TLS lacks. The caller must hold the {@link
+   * ClusterLock}.
+   */
+  public void createCertificates() throws IOException {
+    if (!file.tls()) return;
+    var hosts = new LinkedHashMap<String, List<String>>();
+    for (var node : file.nodes()) hosts.put(node.name(), List.of(LocalNode.HOST, "localhost"));
+    file.certificates().createMissing(file.name(), hosts);
+  }
+
   private void start(List<LocalNode> nodes) throws IOException {
+    createCertificates();
     for (var node : nodes) {
       // Regenerate the configuration file if the node's directory was deleted, or if the old
       // file would let the node bootstrap a second cluster.
@@ -226,7 +253,8 @@ public final class LocalCluster {
       throws IOException, InterruptedException {
     if (!startIfStopped(node.name())) return false;
     var deadline = System.nanoTime() + timeout.toNanos();
-    while (!hasFinishedStartup(node)) {
+    var http = new NodeHttpClient(file);
+    while (!hasFinishedStartup(http, node)) {
       if (NodeProcess.find(node(node.name())).isEmpty())
         throw new NodeStartFailure(node).failure(file.settings());
       if (System.nanoTime() >= deadline) {
@@ -236,7 +264,7 @@ public final class LocalCluster {
       }
       Thread.sleep(50);
     }
-    requireServing(node);
+    requireServing(http, node);
     return true;
   }
 
@@ -264,8 +292,8 @@ public final class LocalCluster {
    * Throws an exception if the node is running but cannot serve requests, for example because the
    * node was removed from its cluster.
    */
-  private static void requireServing(LocalNode node) throws IOException {
-    var status = NodeHttpClient.get(node, "/status");
+  private static void requireServing(NodeHttpClient http, LocalNode node) throws IOException {
+    var status = http.get(node, "/status");
     if (TERMINAL_STATES.contains(String.valueOf(status.get("state")))) {
       throw HarnessException.failed(
           "%s is running but cannot serve requests: %s"
@@ -274,9 +302,9 @@ public final class LocalCluster {
   }
 
   /** Returns whether the node is serving clients or reports that it is waiting for other nodes. */
-  private static boolean hasFinishedStartup(LocalNode node) {
+  private static boolean hasFinishedStartup(NodeHttpClient http, LocalNode node) {
     try {
-      var status = NodeHttpClient.get(node, "/status");
+      var status = http.get(node, "/status");
       // A node's status includes its Raft address only after the node has joined the cluster.
       return hasField(status, "raft") || hasField(status, "reason");
     } catch (IOException e) {
@@ -398,6 +426,7 @@ public final class LocalCluster {
       reload();
       for (var node : file.nodes()) requireUnused(node);
       for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());
+      if (file.tls()) DurableFiles.deleteTree(file.certificates().path());
       Files.deleteIfExists(ClusterFile.path(directory()));
     }
     ClusterLock.deleteIfEmpty(directory());

@@ -56,7 +56,7 @@ public final class NodeConfigFile {
   }
 
   /** Returns all settings of a node, by dotted configuration key. */
-  private static Map<String, String> settings(ClusterFile cluster, LocalNode node) {
+  static Map<String, String> settings(ClusterFile cluster, LocalNode node) {
     var settings = new LinkedHashMap<String, String>();
     settings.put("cluster", cluster.name());
     settings.put("node.name", node.name());
@@ -68,6 +68,10 @@ public final class NodeConfigFile {
     settings.put("members", members(cluster, node));
     settings.put("preset", "lan");
     settings.put("insecure", "false");
+    if (cluster.tls()) {
+      settings.putAll(cluster.certificates().nodeSettings(node.name()));
+      settings.put("auth.required", Boolean.toString(cluster.tlsMode().equals("require")));
+    }
     settings.putAll(new TreeMap<>(cluster.settings()));
     return settings;
   }

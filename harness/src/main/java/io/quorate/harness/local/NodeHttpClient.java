@@ -1,5 +1,17 @@
 package io.quorate.harness.local;
 
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.HttpsURLConnection;
+import java.util.function.Function;
+import java.util.Optional;
+import java.util.HashMap;
+import java.security.GeneralSecurityException;
+import java.nio.file.Path;
+import io.quorate.tls.TrustAnchors;
+import io.quorate.tls.CertifiedKey;
 import io.quorate.json.Json;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -10,6 +22,9 @@ import java.util.Map;
 /**
  * Queries a local node over HTTP. The regular gRPC client is not used, because initializing it
  * costs about a third as much CPU time as starting a node.
+ *
+ * <p>With TLS, each node is queried with its own certificate, which stays authorized whatever
+ * happens to the cluster's users. Not thread-safe.
  */
 final class NodeHttpClient {
   /**
@@ -18,16 +33,25 @@ final class NodeHttpClient {
    */
   private static final int TIMEOUT_MS = 2_000;
 
-  private NodeHttpClient() {}
+  private final ClusterFile cluster;
+  private final Map<String, SSLSocketFactory> socketFactories = new HashMap<>();
+
+  NodeHttpClient(ClusterFile cluster) {
+    this.cluster = cluster;
+  }
 
   /**
    * Sends a GET request and returns the fields of the JSON response, regardless of the HTTP status.
    *
    * @throws IOException if the node does not respond or the response is not a JSON object
    */
-  static Map<?, ?> get(LocalNode node, String path) throws IOException {
+  Map<?, ?> get(LocalNode node, String path) throws IOException {
     var connection =
-        (HttpURLConnection) URI.create("http://" + node.http() + path).toURL().openConnection();
+        (HttpURLConnection) URI.create(cluster.httpUrl(node) + path).toURL().openConnection();
+    if (connection instanceof HttpsURLConnection secure) {
+      secure.setSSLSocketFactory(
+          socketFactories.computeIfAbsent(node.name(), name -> socketFactory(node)));
+    }
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);
     try (var body =
@@ -41,5 +65,32 @@ final class NodeHttpClient {
       }
     }
     throw new IOException(node.name() + " did not return a JSON object for " + path);
+  }
+
+  private SSLSocketFactory socketFactory(LocalNode node) {
+    var settings = NodeConfigFile.settings(cluster, node);
+    // A node resolves relative paths against its working directory.
+    Function<String, Optional<Path>> file =
+        key -> Optional.ofNullable(settings.get("tls." + key)).map(node.directory()::resolve);
+    var certificate = file.apply("cert_path").orElseThrow();
+    var identity =
+        CertifiedKey.load(
+            file.apply("peer_cert_path").orElse(certificate),
+            file.apply("peer_key_path").or(() -> file.apply("key_path")).orElseThrow());
+    return sslContext(identity, TrustAnchors.load(file.apply("ca_path").orElse(certificate)))
+        .getSocketFactory();
+  }
+
+  static SSLContext sslContext(CertifiedKey identity, TrustAnchors trusted) {
+    try {
+      var context = SSLContext.getInstance("TLS");
+      context.init(
+          new KeyManager[] {identity.keyManager()},
+          new TrustManager[] {trusted.trustManager()},
+          null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }
