@@ -35,7 +35,7 @@ public final class DurationConverter implements ITypeConverter<Duration> {
    * Parses a duration and rounds it to milliseconds, so the result may be zero. Returns empty if
    * the text is not a duration.
    */
-  static Optional<Duration> parse(String text) {
+  public static Optional<Duration> parse(String text) {
     var matcher = PATTERN.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!matcher.matches()) return Optional.empty();
     var unitMs =

@@ -1,5 +1,9 @@
 package io.quorate.cli;
 
+import io.quorate.cli.security.TokenCommand;
+import io.quorate.cli.security.RoleCommand;
+import io.quorate.cli.security.UserCommand;
+import io.quorate.cli.security.AuthCommand;
 import io.quorate.cli.backup.BackupCommand;
 import io.quorate.cli.bench.BenchCommand;
 import io.quorate.cli.cluster.ElectionCommand;
@@ -70,6 +74,10 @@ final class SubcommandRegistry {
     ALL.put("rollback", RollbackCommand::new);
     ALL.put("backup", BackupCommand::new);
     ALL.put("certs", CertsCommand::new);
+    ALL.put("auth", AuthCommand::new);
+    ALL.put("user", UserCommand::new);
+    ALL.put("role", RoleCommand::new);
+    ALL.put("token", TokenCommand::new);
     ALL.put("history", HistoryCommand::new);
     ALL.put("drill", DrillCommand::new);
     ALL.put("bench", BenchCommand::new);
@@ -81,7 +89,7 @@ final class SubcommandRegistry {
    * The global options that may precede the command and take their value from the next argument.
    */
   private static final Set<String> OPTIONS_WITH_VALUE =
-      Set.of("-o", "--output", "--endpoints", "--timeout");
+      Set.of("-o", "--output", "--endpoints", "--timeout", "--data", "--cacert", "--tls-cert", "--tls-key", "--token-file");
 
   private SubcommandRegistry() {}
 
