@@ -100,7 +100,8 @@ public final class VisibleWriteLossCheck {
     var threads = new ArrayList<Thread>();
     for (var node : cluster.nodes()) {
       var client =
-          QuorateClient.builder()
+          cluster
+              .clientBuilder()
               .endpoints(node.address())
               .discover(false)
               .timeout(TIMEOUT)

@@ -1,23 +1,23 @@
 package io.quorate.cli;
 
-import picocli.CommandLine.Mixin;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.local.ClusterFile;
-import io.quorate.client.QuorateClientBuilder;
-import io.quorate.client.QuorateClient;
 import io.quorate.cli.output.Output;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.harness.local.ClusterFile;
+import io.quorate.harness.local.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -68,7 +68,7 @@ public final class QuorateCommand extends CommandGroup {
       paramLabel = "HOST:PORT,…",
       description = {
         "Node addresses, each with an optional http:// or https:// prefix. One reachable node is"
- + " enough.",
+            + " enough.",
         "Default: $" + ENDPOINTS_VARIABLE + " if set, otherwise the ports of a local cluster."
       })
   private @Nullable String endpoints;
@@ -223,8 +223,8 @@ public final class QuorateCommand extends CommandGroup {
   }
 
   /**
-   * Returns a builder for the given endpoints. The certificates of a local cluster are used only
-   * if all the endpoints belong to it.
+   * Returns a builder for the given endpoints. The certificates of a local cluster are used only if
+   * all the endpoints belong to it.
    */
   public QuorateClientBuilder clientBuilder(List<String> addresses) {
     var builder = QuorateClient.builder().endpoints(addresses).timeout(timeout());

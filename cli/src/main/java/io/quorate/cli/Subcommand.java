@@ -1,8 +1,8 @@
 package io.quorate.cli;
 
-import io.quorate.tls.TlsConfigException;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateClient;
+import io.quorate.tls.TlsConfigException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;

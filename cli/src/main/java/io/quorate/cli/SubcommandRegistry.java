@@ -1,9 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.cli.security.TokenCommand;
-import io.quorate.cli.security.RoleCommand;
-import io.quorate.cli.security.UserCommand;
-import io.quorate.cli.security.AuthCommand;
 import io.quorate.cli.backup.BackupCommand;
 import io.quorate.cli.bench.BenchCommand;
 import io.quorate.cli.cluster.ElectionCommand;
@@ -30,7 +26,11 @@ import io.quorate.cli.local.StartCommand;
 import io.quorate.cli.local.UpCommand;
 import io.quorate.cli.recover.RecoverCommand;
 import io.quorate.cli.replication.ReplicationCommand;
+import io.quorate.cli.security.AuthCommand;
 import io.quorate.cli.security.CertsCommand;
+import io.quorate.cli.security.RoleCommand;
+import io.quorate.cli.security.TokenCommand;
+import io.quorate.cli.security.UserCommand;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -89,7 +89,16 @@ final class SubcommandRegistry {
    * The global options that may precede the command and take their value from the next argument.
    */
   private static final Set<String> OPTIONS_WITH_VALUE =
-      Set.of("-o", "--output", "--endpoints", "--timeout", "--data", "--cacert", "--tls-cert", "--tls-key", "--token-file");
+      Set.of(
+          "-o",
+          "--output",
+          "--endpoints",
+          "--timeout",
+          "--data",
+          "--cacert",
+          "--tls-cert",
+          "--tls-key",
+          "--token-file");
 
   private SubcommandRegistry() {}
 

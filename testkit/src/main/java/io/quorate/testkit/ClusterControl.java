@@ -4,17 +4,20 @@ import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
+import io.quorate.client.TlsOptions;
 import io.quorate.harness.fault.DiskStallFault;
 import io.quorate.harness.fault.Fault;
 import io.quorate.harness.fault.GracefulStopFault;
 import io.quorate.harness.fault.PartitionFault;
 import io.quorate.harness.fault.WipeFault;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -79,6 +82,49 @@ public final class ClusterControl {
    */
   public List<String> endpoints() {
     return processes.endpoints();
+  }
+
+  /**
+   * Returns the directory with the cluster's CA certificate, {@code ca.pem}, and the
+   * administrator's certificate and key, {@code admin.pem} and {@code admin-key.pem}.
+   *
+   * @return the directory, which is deleted with the cluster
+   * @throws IllegalStateException if {@link QuorateCluster#tls} is not set
+   */
+  public Path certificateDirectory() {
+    return certificates().path();
+  }
+
+  /**
+   * Returns options with which a client authenticates as a user, issuing a certificate on first
+   * use. Except for {@code admin}, the user must also be created with {@link Admin#auth}.
+   *
+   * @param user the user's name: letters, digits, periods, underscores, hyphens and at signs
+   * @return the options, for {@link io.quorate.client.QuorateClientBuilder#tls}
+   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalStateException if {@link QuorateCluster#tls} is not set
+   */
+  public TlsOptions tlsOptions(String user) {
+    if (!user.matches("[\\w.@-]{1,64}")) {
+      throw new IllegalArgumentException("\"" + user + "\" is not a valid user name");
+    }
+    var certificates = certificates();
+    // The prefix keeps a user named like a node from receiving that node's certificate.
+    var name = "user." + user + ".client";
+    if (!certificates.contains(name)) {
+      var expires = Instant.now().plus(CertificateDirectory.CA_LIFETIME);
+      Faults.run(
+          () -> certificates.write(name, certificates.authority().issueClient(user, expires)));
+    }
+    return certificates.clientOptions(name);
+  }
+
+  private CertificateDirectory certificates() {
+    if (!processes.file().tls()) {
+      throw new IllegalStateException(
+          "the cluster has no certificates; set @QuorateCluster(tls = true)");
+    }
+    return processes.file().certificates();
   }
 
   /**

@@ -57,6 +57,15 @@ public @interface QuorateCluster {
   String[] settings() default {};
 
   /**
+   * Specifies whether the nodes require TLS and enforce access control, as with {@code quorate up
+   * --tls}. The injected client is then the administrator. Other clients can use {@link
+   * ClusterControl#tlsOptions}.
+   *
+   * @return whether to secure the cluster
+   */
+  boolean tls() default false;
+
+  /**
    * Specifies how long the cluster may take to start, or to become healthy after a fault.
    *
    * @return the timeout in seconds

@@ -1,6 +1,7 @@
 package io.quorate.testkit;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.LogFile;
@@ -26,24 +27,20 @@ final class TestCluster implements AutoCloseable {
   private TestCluster(Path directory, LocalCluster processes, Duration timeout) {
     this.directory = directory;
     this.processes = processes;
-    this.client =
-        QuorateClient.builder()
-            .endpoints(processes.endpoints())
-            .clientName("quorate-testkit")
-            .build();
+    this.client = processes.clientBuilder().clientName("quorate-testkit").build();
     this.control = new ClusterControl(processes, client.admin(), timeout);
   }
 
   static TestCluster start(QuorateCluster annotation) throws IOException, InterruptedException {
     var directory = Files.createTempDirectory("quorate-test");
-    var processes =
-        LocalCluster.create(
+    var file =
+        ClusterFile.of(
             directory,
             annotation.nodes(),
             annotation.learners(),
             PortAllocator.blocks(annotation.nodes() + annotation.learners()),
-            settings(annotation),
-            System.getenv());
+            settings(annotation));
+    var processes = LocalCluster.create(annotation.tls() ? file.withTls() : file, System.getenv());
     var timeout = Duration.ofSeconds(annotation.timeoutSeconds());
     // Child processes outlive the JVM, so kill them if the JVM exits in the middle of a test run.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> killAll(processes), "quorate-testkit"));

@@ -29,6 +29,7 @@ public final class Cluster implements AutoCloseable {
   private final List<ClusterNode> nodes;
   private final boolean primaryReplica;
   private final List<Pattern> allowedErrors;
+  private final ClusterSecurity security;
   private volatile QuorateClient client;
   private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
@@ -43,7 +44,9 @@ public final class Cluster implements AutoCloseable {
       Path directory,
       List<ClusterNode> nodes,
       boolean primaryReplica,
-      List<Pattern> allowedErrors) {
+      List<Pattern> allowedErrors,
+      ClusterSecurity security) {
+    this.security = security;
     this.primaryReplica = primaryReplica;
     this.directory = directory;
     this.nodes = List.copyOf(nodes);
@@ -99,9 +102,24 @@ public final class Cluster implements AutoCloseable {
     return this;
   }
 
+  /** Returns the cluster's certificates, and the means to open raw gRPC and HTTP connections. */
+  public ClusterSecurity security() {
+    return security;
+  }
+
+  /**
+   * Replaces the shared client and the nodes' direct clients with ones that use TLS or plaintext.
+   * Call this method during a migration to TLS, and after replacing the CA.
+   */
+  public void reconnect(boolean tls) {
+    security.setTls(tls);
+    nodes.forEach(ClusterNode::reconnect);
+    recreateClient();
+  }
+
   /** Returns a builder for a separate client, with all nodes as endpoints. */
   public QuorateClientBuilder clientBuilder() {
-    return QuorateClient.builder().endpoints(nodes.stream().map(ClusterNode::address).toList());
+    return security.clientBuilder().endpoints(nodes.stream().map(ClusterNode::address).toList());
   }
 
   /**
@@ -255,7 +273,7 @@ public final class Cluster implements AutoCloseable {
   public void check() {
     awaitAllServing();
     awaitEqualDigests();
-    ResourceLeakCheck.awaitNone(nodes.stream().filter(ClusterNode::isUp).toList());
+    ResourceLeakCheck.awaitNone(security, nodes.stream().filter(ClusterNode::isUp).toList());
     for (var node : nodes) {
       node.log().requireNoErrors(node.name(), allowedErrors);
     }

@@ -1,6 +1,7 @@
 package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.TestLog;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,6 +25,8 @@ public final class ClusterBuilder {
   private int nodes = 3;
   private int laterNodes;
   private boolean primaryReplica;
+  private boolean certificates;
+  private boolean tls;
   private String preset = "ci";
   private String heap = "256m";
   private List<String> jvm = List.of();
@@ -102,6 +105,25 @@ public final class ClusterBuilder {
     return this;
   }
 
+  /**
+   * Makes the nodes require TLS and enforce access control. The cluster's clients authenticate as
+   * the administrator; see {@link Cluster#security}.
+   */
+  public ClusterBuilder tls() {
+    tls = true;
+    settings.putIfAbsent("auth.required", "true");
+    return certificates();
+  }
+
+  /**
+   * Creates a CA and certificates without configuring the nodes to use them, for tests that migrate
+   * a plaintext cluster.
+   */
+  public ClusterBuilder certificates() {
+    certificates = true;
+    return this;
+  }
+
   public ClusterBuilder heap(String size) {
     heap = size;
     return this;
@@ -173,11 +195,30 @@ public final class ClusterBuilder {
         members.add("n%d=%s:%d".formatted(number, location.host(), location.basePort()));
       }
     }
+    var security = new ClusterSecurity(new CertificateDirectory(directory.resolve("tls")), tls);
+    if (certificates) createCertificates(security.certificates(), locations);
     var all = new ArrayList<ClusterNode>();
     for (var number = 1; number <= locations.size(); number++) {
-      all.add(node("n" + number, directory, locations.get(number - 1), String.join(", ", members)));
+      all.add(
+          node(
+              "n" + number,
+              directory,
+              locations.get(number - 1),
+              String.join(", ", members),
+              security));
     }
-    return new Cluster(directory, all, primaryReplica, allowedErrors);
+    return new Cluster(directory, all, primaryReplica, allowedErrors, security);
+  }
+
+  private static void createCertificates(
+      CertificateDirectory directory, List<NodePlacement.Location> locations) {
+    var hosts = new LinkedHashMap<String, List<String>>();
+    for (var location : locations) hosts.put("n" + (hosts.size() + 1), List.of(location.host()));
+    try {
+      directory.createMissing("quorate", hosts);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private Path directory() {
@@ -187,11 +228,17 @@ public final class ClusterBuilder {
   }
 
   private ClusterNode node(
-      String node, Path directory, NodePlacement.Location location, String members) {
+      String node,
+      Path directory,
+      NodePlacement.Location location,
+      String members,
+      ClusterSecurity security) {
     var files = new NodeFiles(directory.resolve(node));
     files.create(node, location, members, preset);
     var nodeSettings = new LinkedHashMap<>(settings);
-    if (!site.equals(NodePlacement.LOOPBACK)) {
+    if (tls) {
+      security.certificates().nodeSettings(node).forEach(nodeSettings::putIfAbsent);
+    } else if (!site.equals(NodePlacement.LOOPBACK)) {
       nodeSettings.put("insecure", "true");
     }
     var variables = new HashMap<>(environment.apply(new HashMap<>(Map.of("NODE", node))));
@@ -200,7 +247,8 @@ public final class ClusterBuilder {
         node,
         location,
         files,
-        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables));
+        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables),
+        security);
   }
 
   /** Creates and starts the cluster, and blocks until it accepts writes. */

@@ -26,6 +26,7 @@ public final class ClusterNode {
   private final String name;
   private final NodeFiles files;
   private final Launch launch;
+  private final ClusterSecurity security;
   private volatile NodePlacement.Location location;
   private volatile ServerProgram program;
   private volatile SingleNodeClient direct;
@@ -44,13 +45,19 @@ public final class ClusterNode {
       Map<String, String> settings,
       Map<String, String> environment) {}
 
-  ClusterNode(String name, NodePlacement.Location location, NodeFiles files, Launch launch) {
+  ClusterNode(
+      String name,
+      NodePlacement.Location location,
+      NodeFiles files,
+      Launch launch,
+      ClusterSecurity security) {
+    this.security = security;
     this.name = name;
     this.location = location;
     this.program = launch.program();
     this.files = files;
     this.launch = launch;
-    this.direct = new SingleNodeClient(address());
+    this.direct = new SingleNodeClient(address(), security.channelCredentials());
   }
 
   public String name() {
@@ -160,10 +167,14 @@ public final class ClusterNode {
    */
   public void move() {
     requireStopped();
-    direct.close();
     location =
         new NodePlacement.Location(location.host(), PortAllocator.block(), location.prefix());
-    direct = new SingleNodeClient(address());
+    reconnect();
+  }
+
+  void reconnect() {
+    direct.close();
+    direct = new SingleNodeClient(address(), security.channelCredentials());
   }
 
   /** Swaps the data directories of this node and {@code other}. Both nodes must be stopped. */

@@ -35,10 +35,10 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
    *
    * @throws AssertionError if resources remain after the timeout; the message lists them
    */
-  static void awaitNone(List<ClusterNode> nodes) {
-    try (var http = HttpClient.newHttpClient()) {
+  static void awaitNone(ClusterSecurity security, List<ClusterNode> nodes) {
+    try (var http = security.newHttpClient()) {
       for (var node : nodes) {
-        awaitNone(node.name(), () -> scrape(http, node), RELEASE_TIMEOUT);
+        awaitNone(node.name(), () -> scrape(http, security.uri(node, "/metrics")), RELEASE_TIMEOUT);
       }
     }
   }
@@ -69,12 +69,8 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
     }
   }
 
-  private static String scrape(HttpClient http, ClusterNode node)
-      throws IOException, InterruptedException {
-    var request =
-        HttpRequest.newBuilder(URI.create("http://" + node.http() + "/metrics"))
-            .timeout(SCRAPE_TIMEOUT)
-            .build();
+  private static String scrape(HttpClient http, URI uri) throws IOException, InterruptedException {
+    var request = HttpRequest.newBuilder(uri).timeout(SCRAPE_TIMEOUT).build();
     return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
   }
 

@@ -1,8 +1,8 @@
 package io.quorate.chaos.cluster;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.quorate.client.Bytes;
 import io.quorate.proto.v1.Consistency;
@@ -36,8 +36,8 @@ public final class SingleNodeClient implements AutoCloseable {
    */
   public record ReadResult(Optional<String> value, ResponseHeader evidence) {}
 
-  SingleNodeClient(String address) {
-    channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+  SingleNodeClient(String address, ChannelCredentials credentials) {
+    channel = Grpc.newChannelBuilder(address, credentials).build();
   }
 
   public ReadResult get(String key, Consistency consistency, Duration timeout) {

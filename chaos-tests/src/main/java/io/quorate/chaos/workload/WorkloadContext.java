@@ -106,8 +106,9 @@ public final class WorkloadContext implements AutoCloseable {
     return cluster.clientBuilder().timeout(TIMEOUT).writeConcern(WriteConcern.COMMITTED);
   }
 
-  private static QuorateClientBuilder builder(ClusterNode node) {
-    return QuorateClient.builder()
+  private QuorateClientBuilder builder(ClusterNode node) {
+    return cluster
+        .clientBuilder()
         .endpoints(node.address())
         .discover(false)
         .timeout(TIMEOUT)

@@ -1,7 +1,7 @@
 package io.quorate.cli.bench;
 
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.load.KeyPreloader;
 import io.quorate.harness.load.QuorateLoadTarget;
 import java.util.ArrayList;
@@ -31,7 +31,8 @@ final class BenchClients implements AutoCloseable {
    */
   static BenchClients open(BenchConfig config, QuorateClientBuilder builder) {
     var all = new ArrayList<QuorateClient>();
-    for (var i = 0; i < config.connections(); i++) all.add(open(config, builder, maxInFlight(config)));
+    for (var i = 0; i < config.connections(); i++)
+      all.add(open(config, builder, maxInFlight(config)));
     return new BenchClients(all);
   }
 
@@ -49,7 +50,8 @@ final class BenchClients implements AutoCloseable {
    * and handing them to another thread would cost more than running them. As a further benefit,
    * when a batch of responses arrives, the follow-up requests are sent as one batch too.
    */
-  private static QuorateClient open(BenchConfig config, QuorateClientBuilder builder, int maxInFlight) {
+  private static QuorateClient open(
+      BenchConfig config, QuorateClientBuilder builder, int maxInFlight) {
     var bytes = (long) maxInFlight * (config.plan().valueSize() + CALL_OVERHEAD_BYTES);
     return builder
         .timeout(config.times().callTimeout())

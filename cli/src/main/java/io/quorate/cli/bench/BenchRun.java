@@ -1,10 +1,10 @@
 package io.quorate.cli.bench;
 
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.load.KeyPreloader;
 import io.quorate.harness.load.KeyPreloader.Loaded;

@@ -80,7 +80,8 @@ final class KvVerifyCommand extends ClientCommand {
 
   private NodeKeyVerifier reader(NodeStatus node) {
     var client =
-        root().clientBuilder()
+        root()
+            .clientBuilder()
             .endpoints(node.address())
             .discover(false)
             .consistency(consistency.toClient())

@@ -174,7 +174,9 @@ final class DrillRunCommand extends Subcommand {
       Drill drill, Optional<LocalCluster> local, Optional<List<String>> given) {
     var reason =
         local.isEmpty()
-            ? "there is none in " + root().dataDirectory() + " (use --data to specify another directory)"
+            ? "there is none in "
+                + root().dataDirectory()
+                + " (use --data to specify another directory)"
             : "the endpoints %s do not belong to the local cluster in %s"
                 .formatted(String.join(",", given.orElse(List.of())), root().dataDirectory());
     return CommandFailure.of(

@@ -1,11 +1,11 @@
 package io.quorate.cli.local;
 
-import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
 import io.quorate.cli.output.PluralFormatter;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.ClusterLock;
 import io.quorate.harness.local.LocalCluster;
@@ -401,14 +401,14 @@ public final class UpCommand extends Subcommand {
   private static String nextStepsWithTls(ClusterFile file, String dataOption) {
     var tls = file.certificates();
     return """
-        The certificates are in %3$s. These commands run as the user admin.
-        Try next:
-          %1$s kv put user:1 Ada%2$s
-          %1$s auth whoami%2$s
-          %1$s status%2$s
-          curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
-          %1$s down%2$s
-        """
+    The certificates are in %3$s. These commands run as the user admin.
+    Try next:
+      %1$s kv put user:1 Ada%2$s
+      %1$s auth whoami%2$s
+      %1$s status%2$s
+      curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
+      %1$s down%2$s
+    """
         .formatted(
             CliCommandName.NAME,
             dataOption,

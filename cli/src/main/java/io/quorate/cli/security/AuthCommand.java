@@ -9,70 +9,123 @@ import io.quorate.json.Json;
 import picocli.CommandLine.Command;
 
 /** Groups the {@code quorate auth} subcommands. */
-@Command(name = "auth", description = "Turns access control on or off, and shows the current identity.", subcommands = {AuthCommand.AuthEnableCommand.class, AuthCommand.AuthDisableCommand.class, AuthCommand.AuthStatusCommand.class, AuthCommand.AuthWhoAmICommand.class})
+@Command(
+    name = "auth",
+    description = "Turns access control on or off, and shows the current identity.",
+    subcommands = {
+      AuthCommand.AuthEnableCommand.class,
+      AuthCommand.AuthDisableCommand.class,
+      AuthCommand.AuthStatusCommand.class,
+      AuthCommand.AuthWhoAmICommand.class
+    })
 public final class AuthCommand extends CommandGroup {
 
-  @Command(name = "enable", description = {"Turns access control on for the whole cluster.", "The nodes must have tls.mode: require, and the caller must be authenticated as an administrator."}, footer = {"", "Example:", "  quorate auth enable --cacert tls/ca.pem --tls-cert tls/admin.pem --tls-key tls/admin-key.pem"})
+  @Command(
+      name = "enable",
+      description = {
+        "Turns access control on for the whole cluster.",
+        "The nodes must have tls.mode: require, and the caller must be authenticated as an"
+            + " administrator."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  quorate auth enable --cacert tls/ca.pem --tls-cert tls/admin.pem --tls-key"
+            + " tls/admin-key.pem"
+      })
   static final class AuthEnableCommand extends AuthChangeCommand {
 
-@Override
-Result change(Auth auth) {
-auth.enable();
-return new Result("Access control is enabled.", Json.fields().add("enabled", true));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.enable();
+      return new Result("Access control is enabled.", Json.fields().add("enabled", true));
+    }
   }
 
-  @Command(name = "disable", description = {"Turns access control off. Users, roles and tokens are kept.", "Nodes with auth.required: true continue to enforce it."}, footer = {"", "Example:", "  quorate auth disable"})
+  @Command(
+      name = "disable",
+      description = {
+        "Turns access control off. Users, roles and tokens are kept.",
+        "Nodes with auth.required: true continue to enforce it."
+      },
+      footer = {"", "Example:", "  quorate auth disable"})
   static final class AuthDisableCommand extends AuthChangeCommand {
 
-@Override
-Result change(Auth auth) {
-auth.disable();
-return new Result("Access control is disabled, except on nodes with auth.required: true.", Json.fields().add("enabled", false));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.disable();
+      return new Result(
+          "Access control is disabled, except on nodes with auth.required: true.",
+          Json.fields().add("enabled", false));
+    }
   }
 
-  @Command(name = "status", description = "Shows whether access control is enabled and enforced, and counts users, roles and tokens.", footer = {"", "Example:", "  quorate auth status"})
+  @Command(
+      name = "status",
+      description =
+          "Shows whether access control is enabled and enforced, and counts users, roles and"
+              + " tokens.",
+      footer = {"", "Example:", "  quorate auth status"})
   static final class AuthStatusCommand extends ClientCommand {
 
-@Override
-protected int run(QuorateClient client) {
-var auth = client.admin().auth();
-var policy = auth.policy();
-var enforced = policy.enabled() || auth.whoAmI().enforced();
-if (output().json()) {
-output().document(Json.fields().add("enabled", policy.enabled()).add("enforced", enforced).add("users", policy.users().size()).add("roles", policy.roles().size()).add("tokens", policy.tokens().size()));
-} else {
-var state = policy.enabled() ? "enabled" : enforced ? "enforced by auth.required on the responding node" : "disabled";
-output().line("Access control: " + state);
-output().line("Users:          " + policy.users().size());
-output().line("Roles:          " + policy.roles().size());
-output().line("Tokens:         " + policy.tokens().size());
-}
-return ExitCode.OK;
-}
+    @Override
+    protected int run(QuorateClient client) {
+      var auth = client.admin().auth();
+      var policy = auth.policy();
+      var enforced = policy.enabled() || auth.whoAmI().enforced();
+      if (output().json()) {
+        output()
+            .document(
+                Json.fields()
+                    .add("enabled", policy.enabled())
+                    .add("enforced", enforced)
+                    .add("users", policy.users().size())
+                    .add("roles", policy.roles().size())
+                    .add("tokens", policy.tokens().size()));
+      } else {
+        var state =
+            policy.enabled()
+                ? "enabled"
+                : enforced ? "enforced by auth.required on the responding node" : "disabled";
+        output().line("Access control: " + state);
+        output().line("Users:          " + policy.users().size());
+        output().line("Roles:          " + policy.roles().size());
+        output().line("Tokens:         " + policy.tokens().size());
+      }
+      return ExitCode.OK;
+    }
   }
 
-  @Command(name = "whoami", description = "Shows the identity and permissions of the caller.", footer = {"", "Example:", "  quorate auth whoami --token-file app.token"})
+  @Command(
+      name = "whoami",
+      description = "Shows the identity and permissions of the caller.",
+      footer = {"", "Example:", "  quorate auth whoami --token-file app.token"})
   static final class AuthWhoAmICommand extends ClientCommand {
 
-@Override
-protected int run(QuorateClient client) {
-var caller = client.admin().auth().whoAmI();
-if (output().json()) {
-output().document(Json.fields().add("name", caller.name()).add("method", caller.method()).add("roles", caller.roles()).add("grants", GrantFormat.json(caller.grants())).add("enforced", caller.enforced()));
-} else {
-output().line("Name:      " + orNone(caller.name()));
-output().line("Method:    " + caller.method());
-output().line("Roles:     " + orNone(String.join(", ", caller.roles())));
-output().line("Grants:    " + orNone(GrantFormat.text(caller.grants())));
-output().line("Enforced:  " + (caller.enforced() ? "yes" : "no; all requests are allowed"));
-}
-return ExitCode.OK;
-}
+    @Override
+    protected int run(QuorateClient client) {
+      var caller = client.admin().auth().whoAmI();
+      if (output().json()) {
+        output()
+            .document(
+                Json.fields()
+                    .add("name", caller.name())
+                    .add("method", caller.method())
+                    .add("roles", caller.roles())
+                    .add("grants", GrantFormat.json(caller.grants()))
+                    .add("enforced", caller.enforced()));
+      } else {
+        output().line("Name:      " + orNone(caller.name()));
+        output().line("Method:    " + caller.method());
+        output().line("Roles:     " + orNone(String.join(", ", caller.roles())));
+        output().line("Grants:    " + orNone(GrantFormat.text(caller.grants())));
+        output().line("Enforced:  " + (caller.enforced() ? "yes" : "no; all requests are allowed"));
+      }
+      return ExitCode.OK;
+    }
 
-private static String orNone(String text) {
-return text.isEmpty() ? "none" : text;
-}
+    private static String orNone(String text) {
+      return text.isEmpty() ? "none" : text;
+    }
   }
 }

@@ -56,7 +56,6 @@ final class GrantFormat {
   }
 
   private static boolean isText(Bytes bytes) {
-    return Bytes.utf8(new String(bytes.toByteArray(), UTF_8))
-        .equals(bytes);
+    return Bytes.utf8(new String(bytes.toByteArray(), UTF_8)).equals(bytes);
   }
 }

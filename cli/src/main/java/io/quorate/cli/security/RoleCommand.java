@@ -13,72 +13,114 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** Groups the {@code quorate role} subcommands. */
-@Command(name = "role", description = "Manages roles, which are named sets of permissions.", subcommands = {RoleCommand.RoleCreateCommand.class, RoleCommand.RoleDeleteCommand.class, RoleCommand.RoleListCommand.class, RoleCommand.RoleGrantCommand.class, RoleCommand.RoleRevokeCommand.class})
+@Command(
+    name = "role",
+    description = "Manages roles, which are named sets of permissions.",
+    subcommands = {
+      RoleCommand.RoleCreateCommand.class,
+      RoleCommand.RoleDeleteCommand.class,
+      RoleCommand.RoleListCommand.class,
+      RoleCommand.RoleGrantCommand.class,
+      RoleCommand.RoleRevokeCommand.class
+    })
 public final class RoleCommand extends CommandGroup {
 
-  @Command(name = "create", description = "Creates a role without permissions.", footer = {"", "Example:", "  quorate role create app"})
+  @Command(
+      name = "create",
+      description = "Creates a role without permissions.",
+      footer = {"", "Example:", "  quorate role create app"})
   static final class RoleCreateCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-private String role = "";
+    @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
+    private String role = "";
 
-
-@Override
-Result change(Auth auth) {
-auth.createRole(role, List.of());
-return new Result("Created role " + role + ".", Json.fields().add("role", role));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.createRole(role, List.of());
+      return new Result("Created role " + role + ".", Json.fields().add("role", role));
+    }
   }
 
-  @Command(name = "delete", description = "Deletes a role and removes it from all users.", footer = {"", "Example:", "  quorate role delete app"})
+  @Command(
+      name = "delete",
+      description = "Deletes a role and removes it from all users.",
+      footer = {"", "Example:", "  quorate role delete app"})
   static final class RoleDeleteCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-private String role = "";
+    @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
+    private String role = "";
 
-
-@Override
-Result change(Auth auth) {
-auth.deleteRole(role);
-return new Result("Deleted role " + role + ".", Json.fields().add("role", role).add("deleted", true));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.deleteRole(role);
+      return new Result(
+          "Deleted role " + role + ".", Json.fields().add("role", role).add("deleted", true));
+    }
   }
 
-  @Command(name = "list", description = "Lists the roles with their permissions.", footer = {"", "Example:", "  quorate role list"})
+  @Command(
+      name = "list",
+      description = "Lists the roles with their permissions.",
+      footer = {"", "Example:", "  quorate role list"})
   static final class RoleListCommand extends ClientCommand {
 
-@Override
-protected int run(QuorateClient client) {
-var roles = client.admin().auth().policy().roles();
-if (output().json()) {
-output().document(roles.stream().map(role -> Json.fields().add("role", role.name()).add("grants", GrantFormat.json(role.grants()))).toList());
-} else {
-var table = new Table("ROLE", "PERMISSION", "RESOURCE");
-for (var role : roles) {
-if (role.grants().isEmpty()) table.row(role.name(), "-", "-");
-for (var grant : role.grants()) {
-table.row(role.name(), GrantFormat.permission(grant), GrantFormat.resource(grant));
-}
-}
-output().text(table.toString());
-}
-return ExitCode.OK;
-}
+    @Override
+    protected int run(QuorateClient client) {
+      var roles = client.admin().auth().policy().roles();
+      if (output().json()) {
+        output()
+            .document(
+                roles.stream()
+                    .map(
+                        role ->
+                            Json.fields()
+                                .add("role", role.name())
+                                .add("grants", GrantFormat.json(role.grants())))
+                    .toList());
+      } else {
+        var table = new Table("ROLE", "PERMISSION", "RESOURCE");
+        for (var role : roles) {
+          if (role.grants().isEmpty()) table.row(role.name(), "-", "-");
+          for (var grant : role.grants()) {
+            table.row(role.name(), GrantFormat.permission(grant), GrantFormat.resource(grant));
+          }
+        }
+        output().text(table.toString());
+      }
+      return ExitCode.OK;
+    }
   }
 
-  @Command(name = "grant", description = "Adds permissions on keys, collections or the cluster to a role.", footer = {"", "Examples:", "  quorate role grant app read,write --prefix app/", "  quorate role grant app read --collection 'docs*'", "  quorate role grant monitoring read --cluster"})
+  @Command(
+      name = "grant",
+      description = "Adds permissions on keys, collections or the cluster to a role.",
+      footer = {
+        "",
+        "Examples:",
+        "  quorate role grant app read,write --prefix app/",
+        "  quorate role grant app read --collection 'docs*'",
+        "  quorate role grant monitoring read --cluster"
+      })
   static final class RoleGrantCommand extends RoleGrantsCommand {
-@Override
-Result change(Auth auth, String role, List<Grant> grants) {
-auth.addGrants(role, grants);
-return new Result("Granted to role %s: %s.".formatted(role, GrantFormat.text(grants)), Json.fields().add("role", role).add("granted", GrantFormat.json(grants)));
-}
+    @Override
+    Result change(Auth auth, String role, List<Grant> grants) {
+      auth.addGrants(role, grants);
+      return new Result(
+          "Granted to role %s: %s.".formatted(role, GrantFormat.text(grants)),
+          Json.fields().add("role", role).add("granted", GrantFormat.json(grants)));
+    }
   }
 
-  @Command(name = "revoke", description = "Removes permissions from a role. Each must be specified exactly as it was granted.", footer = {"", "Example:", "  quorate role revoke app write --prefix app/"})
+  @Command(
+      name = "revoke",
+      description =
+          "Removes permissions from a role. Each must be specified exactly as it was granted.",
+      footer = {"", "Example:", "  quorate role revoke app write --prefix app/"})
   static final class RoleRevokeCommand extends RoleGrantsCommand {
-@Override
-Result change(Auth auth, String role, List<Grant> grants) {
-auth.removeGrants(role, grants);
-return new Result("Revoked from role %s: %s.".formatted(role, GrantFormat.text(grants)), Json.fields().add("role", role).add("revoked", GrantFormat.json(grants)));
-}
+    @Override
+    Result change(Auth auth, String role, List<Grant> grants) {
+      auth.removeGrants(role, grants);
+      return new Result(
+          "Revoked from role %s: %s.".formatted(role, GrantFormat.text(grants)),
+          Json.fields().add("role", role).add("revoked", GrantFormat.json(grants)));
+    }
   }
 }

@@ -13,59 +13,74 @@ import picocli.CommandLine.Parameters;
 
 /** The base class of {@code role grant} and {@code role revoke}, which take the same arguments. */
 abstract class RoleGrantsCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-private String role = "";
+  @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
+  private String role = "";
 
-@Parameters(index = "1", paramLabel = "PERMISSIONS", description = "Comma-separated list of read, write and admin. Write does not include read; admin includes both.")
-private String permissions = "";
+  @Parameters(
+      index = "1",
+      paramLabel = "PERMISSIONS",
+      description =
+          "Comma-separated list of read, write and admin. Write does not include read; admin"
+              + " includes both.")
+  private String permissions = "";
 
-@Option(names = "--prefix", paramLabel = "PREFIX", description = "Selects the keys that start with this prefix. May be repeated.")
-private List<String> prefixes = new ArrayList<>();
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Selects the keys that start with this prefix. May be repeated.")
+  private List<String> prefixes = new ArrayList<>();
 
-@Option(names = "--key-hex", description = "Reads --prefix as hexadecimal.")
-private boolean hex;
+  @Option(names = "--key-hex", description = "Reads --prefix as hexadecimal.")
+  private boolean hex;
 
-@Option(names = "--all-keys", description = "Selects all keys.")
-private boolean allKeys;
+  @Option(names = "--all-keys", description = "Selects all keys.")
+  private boolean allKeys;
 
-@Option(names = "--collection", paramLabel = "NAME", description = "Selects a collection. A trailing * matches any suffix. May be repeated.")
-private List<String> collections = new ArrayList<>();
+  @Option(
+      names = "--collection",
+      paramLabel = "NAME",
+      description = "Selects a collection. A trailing * matches any suffix. May be repeated.")
+  private List<String> collections = new ArrayList<>();
 
-@Option(names = "--cluster", description = "Selects the cluster itself: read allows status and metrics, and admin allows everything.")
-private boolean cluster;
+  @Option(
+      names = "--cluster",
+      description =
+          "Selects the cluster itself: read allows status and metrics, and admin allows"
+              + " everything.")
+  private boolean cluster;
 
-abstract Result change(Auth auth, String role, List<Grant> grants);
+  abstract Result change(Auth auth, String role, List<Grant> grants);
 
-@Override
-Result change(Auth auth) {
-var grants = new ArrayList<Grant>();
-for (var name : permissions.split(",", -1)) {
-var permission = permission(name);
-if (allKeys) grants.add(Grant.keys(permission, ""));
-for (var prefix : prefixes) grants.add(new Grant.Keys(permission, decode(prefix)));
-for (var collection : collections) grants.add(Grant.collection(permission, collection));
-if (cluster && permission == Permission.WRITE) {
-throw usage("write does not apply to --cluster; use read or admin");
-}
-if (cluster) grants.add(Grant.cluster(permission));
-}
-if (grants.isEmpty()) throw usage("specify --prefix, --all-keys, --collection or --cluster");
-return change(auth, role, grants.stream().distinct().toList());
-}
+  @Override
+  Result change(Auth auth) {
+    var grants = new ArrayList<Grant>();
+    for (var name : permissions.split(",", -1)) {
+      var permission = permission(name);
+      if (allKeys) grants.add(Grant.keys(permission, ""));
+      for (var prefix : prefixes) grants.add(new Grant.Keys(permission, decode(prefix)));
+      for (var collection : collections) grants.add(Grant.collection(permission, collection));
+      if (cluster && permission == Permission.WRITE) {
+        throw usage("write does not apply to --cluster; use read or admin");
+      }
+      if (cluster) grants.add(Grant.cluster(permission));
+    }
+    if (grants.isEmpty()) throw usage("specify --prefix, --all-keys, --collection or --cluster");
+    return change(auth, role, grants.stream().distinct().toList());
+  }
 
-private Permission permission(String name) {
-try {
-return Permission.valueOf(name.toUpperCase(Locale.ROOT));
-} catch (IllegalArgumentException e) {
-throw usage("unknown permission '" + name + "'; expected read, write or admin");
-}
-}
+  private Permission permission(String name) {
+    try {
+      return Permission.valueOf(name.toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw usage("unknown permission '" + name + "'; expected read, write or admin");
+    }
+  }
 
-private Bytes decode(String prefix) {
-try {
-return hex ? Bytes.of(HexFormat.of().parseHex(prefix)) : Bytes.utf8(prefix);
-} catch (IllegalArgumentException e) {
-throw usage("'" + prefix + "' is not valid hexadecimal; use two digits per byte");
-}
-}
+  private Bytes decode(String prefix) {
+    try {
+      return hex ? Bytes.of(HexFormat.of().parseHex(prefix)) : Bytes.utf8(prefix);
+    } catch (IllegalArgumentException e) {
+      throw usage("'" + prefix + "' is not valid hexadecimal; use two digits per byte");
+    }
+  }
 }

@@ -26,107 +26,183 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Groups the {@code quorate token} subcommands. */
-@Command(name = "token", description = "Manages bearer tokens.", subcommands = {TokenCommand.TokenCreateCommand.class, TokenCommand.TokenListCommand.class, TokenCommand.TokenRevokeCommand.class})
+@Command(
+    name = "token",
+    description = "Manages bearer tokens.",
+    subcommands = {
+      TokenCommand.TokenCreateCommand.class,
+      TokenCommand.TokenListCommand.class,
+      TokenCommand.TokenRevokeCommand.class
+    })
 public final class TokenCommand extends CommandGroup {
 
-  @Command(name = "create", description = {"Creates a token for a user, and prints it or writes it to a file.", "The cluster stores only a hash, so the token cannot be shown again."}, footer = {"", "Examples:", "  quorate token create orders --ttl 30d --file orders.token", "  quorate kv get app/config --token-file orders.token"})
+  @Command(
+      name = "create",
+      description = {
+        "Creates a token for a user, and prints it or writes it to a file.",
+        "The cluster stores only a hash, so the token cannot be shown again."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  quorate token create orders --ttl 30d --file orders.token",
+        "  quorate kv get app/config --token-file orders.token"
+      })
   static final class TokenCreateCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-@Option(names = "--ttl", paramLabel = "DURATION", description = "Lifetime of the token, such as 12h or 30d, or never (default: 90d).")
-private String ttl = "90d";
+    @Option(
+        names = "--ttl",
+        paramLabel = "DURATION",
+        description = "Lifetime of the token, such as 12h or 30d, or never (default: 90d).")
+    private String ttl = "90d";
 
-@Option(names = "--description", paramLabel = "TEXT", description = "Purpose of the token, at most 200 characters.")
-private String description = "";
+    @Option(
+        names = "--description",
+        paramLabel = "TEXT",
+        description = "Purpose of the token, at most 200 characters.")
+    private String description = "";
 
-@Option(names = "--file", paramLabel = "FILE", description = "Writes the token to this new file, which only its owner can read, instead of printing it.")
-private @Nullable Path file;
+    @Option(
+        names = "--file",
+        paramLabel = "FILE",
+        description =
+            "Writes the token to this new file, which only its owner can read, instead of printing"
+                + " it.")
+    private @Nullable Path file;
 
-@Override
-Result change(Auth auth) throws IOException {
-if (file == null) {
-var token = create(auth);
-output().note(describe(token) + " It will not be shown again.");
-return new Result(token.secret(), json(token).add("token", token.secret()));
-}
-// Create the file first, so that an unusable path does not leave an unused token behind.
-createPrivateFile(file);
-IssuedToken token;
-try {
-token = create(auth);
-} catch (RuntimeException e) {
-Files.delete(file);
-throw e;
-}
-Files.writeString(file, token.secret() + "\n");
-return new Result(describe(token) + " It is in " + file + ".", json(token).add("file", file.toString()));
-}
+    @Override
+    Result change(Auth auth) throws IOException {
+      if (file == null) {
+        var token = create(auth);
+        output().note(describe(token) + " It will not be shown again.");
+        return new Result(token.secret(), json(token).add("token", token.secret()));
+      }
+      // Create the file first, so that an unusable path does not leave an unused token behind.
+      createPrivateFile(file);
+      IssuedToken token;
+      try {
+        token = create(auth);
+      } catch (RuntimeException e) {
+        Files.delete(file);
+        throw e;
+      }
+      Files.writeString(file, token.secret() + "\n");
+      return new Result(
+          describe(token) + " It is in " + file + ".", json(token).add("file", file.toString()));
+    }
 
-private IssuedToken create(Auth auth) {
-if (ttl.equals("never")) return auth.createToken(user, description);
-var lifetime = DurationConverter.parse(ttl).filter(Duration::isPositive).orElseThrow(() -> usage("--ttl must be a duration such as 12h or 30d, or never; found '" + ttl + "'"));
-return auth.createToken(user, lifetime, description);
-}
+    private IssuedToken create(Auth auth) {
+      if (ttl.equals("never")) return auth.createToken(user, description);
+      var lifetime =
+          DurationConverter.parse(ttl)
+              .filter(Duration::isPositive)
+              .orElseThrow(
+                  () ->
+                      usage(
+                          "--ttl must be a duration such as 12h or 30d, or never; found '"
+                              + ttl
+                              + "'"));
+      return auth.createToken(user, lifetime, description);
+    }
 
-private static void createPrivateFile(Path file) throws IOException {
-try {
-Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-} catch (FileAlreadyExistsException e) {
-throw CommandFailure.refused(file + " already exists, so no token was created");
-}
-}
+    private static void createPrivateFile(Path file) throws IOException {
+      try {
+        Files.createFile(
+            file,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      } catch (FileAlreadyExistsException e) {
+        throw CommandFailure.refused(file + " already exists, so no token was created");
+      }
+    }
 
-private String describe(IssuedToken token) {
-return "Created token %s for user %s; %s.".formatted(token.id(), user, token.expires().map(time -> "it expires at " + format(time)).orElse("it never expires"));
-}
+    private String describe(IssuedToken token) {
+      return "Created token %s for user %s; %s."
+          .formatted(
+              token.id(),
+              user,
+              token
+                  .expires()
+                  .map(time -> "it expires at " + format(time))
+                  .orElse("it never expires"));
+    }
 
-private Json.Fields json(IssuedToken token) {
-return Json.fields().add("id", token.id()).add("user", user).add("expires", token.expires().map(Instant::toString).orElse(null));
-}
+    private Json.Fields json(IssuedToken token) {
+      return Json.fields()
+          .add("id", token.id())
+          .add("user", user)
+          .add("expires", token.expires().map(Instant::toString).orElse(null));
+    }
   }
 
-  @Command(name = "list", description = "Lists the tokens that have not been revoked, without their secrets.", footer = {"", "Example:", "  quorate token list --user orders"})
+  @Command(
+      name = "list",
+      description = "Lists the tokens that have not been revoked, without their secrets.",
+      footer = {"", "Example:", "  quorate token list --user orders"})
   static final class TokenListCommand extends ClientCommand {
-@Option(names = "--user", paramLabel = "USER", description = "Lists only this user's tokens.")
-private @Nullable String user;
+    @Option(names = "--user", paramLabel = "USER", description = "Lists only this user's tokens.")
+    private @Nullable String user;
 
-@Override
-protected int run(QuorateClient client) {
-var tokens = client.admin().auth().policy().tokens().stream().filter(token -> user == null || token.user().equals(user)).toList();
-if (output().json()) {
-output().document(tokens.stream().map(TokenListCommand::json).toList());
-} else {
-var table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
-for (var token : tokens) {
-table.row(token.id(), token.user(), format(token.created()), token.expires().map(time -> format(time) + (time.isBefore(Instant.now()) ? " (expired)" : "")).orElse("never"), token.description());
-}
-output().text(table.toString());
-}
-return ExitCode.OK;
-}
+    @Override
+    protected int run(QuorateClient client) {
+      var tokens =
+          client.admin().auth().policy().tokens().stream()
+              .filter(token -> user == null || token.user().equals(user))
+              .toList();
+      if (output().json()) {
+        output().document(tokens.stream().map(TokenListCommand::json).toList());
+      } else {
+        var table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
+        for (var token : tokens) {
+          table.row(
+              token.id(),
+              token.user(),
+              format(token.created()),
+              token
+                  .expires()
+                  .map(time -> format(time) + (time.isBefore(Instant.now()) ? " (expired)" : ""))
+                  .orElse("never"),
+              token.description());
+        }
+        output().text(table.toString());
+      }
+      return ExitCode.OK;
+    }
 
-private static Json.Fields json(TokenInfo token) {
-return Json.fields().add("id", token.id()).add("user", token.user()).add("created", token.created().toString()).add("expires", token.expires().map(Instant::toString).orElse(null)).add("description", token.description());
-}
+    private static Json.Fields json(TokenInfo token) {
+      return Json.fields()
+          .add("id", token.id())
+          .add("user", token.user())
+          .add("created", token.created().toString())
+          .add("expires", token.expires().map(Instant::toString).orElse(null))
+          .add("description", token.description());
+    }
   }
 
-  @Command(name = "revoke", description = "Revokes a token. Nodes close the streams that were opened with it.", footer = {"", "Example:", "  quorate token revoke 5f3a9c0e71b2d846"})
+  @Command(
+      name = "revoke",
+      description = "Revokes a token. Nodes close the streams that were opened with it.",
+      footer = {"", "Example:", "  quorate token revoke 5f3a9c0e71b2d846"})
   static final class TokenRevokeCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "ID", description = "ID of the token, as shown by `quorate token list`.")
-private String id = "";
+    @Parameters(
+        index = "0",
+        paramLabel = "ID",
+        description = "ID of the token, as shown by `quorate token list`.")
+    private String id = "";
 
-
-@Override
-Result change(Auth auth) {
-// Accept a whole token, such as a leaked one, without ever printing its secret.
-var publicId = BearerToken.parse(id).map(BearerToken::id).orElse(id);
-auth.revokeToken(publicId);
-return new Result("Revoked token " + publicId + ".", Json.fields().add("id", publicId).add("revoked", true));
-}
+    @Override
+    Result change(Auth auth) {
+      // Accept a whole token, such as a leaked one, without ever printing its secret.
+      var publicId = BearerToken.parse(id).map(BearerToken::id).orElse(id);
+      auth.revokeToken(publicId);
+      return new Result(
+          "Revoked token " + publicId + ".",
+          Json.fields().add("id", publicId).add("revoked", true));
+    }
   }
 
-private static String format(Instant time) {
-return time.truncatedTo(ChronoUnit.SECONDS).toString();
-}
+  private static String format(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
 }

@@ -17,116 +17,190 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Groups the {@code quorate user} subcommands. */
-@Command(name = "user", description = "Manages users, their roles and their limits.", subcommands = {UserCommand.UserCreateCommand.class, UserCommand.UserDeleteCommand.class, UserCommand.UserListCommand.class, UserCommand.UserGrantCommand.class, UserCommand.UserRevokeCommand.class, UserCommand.UserLimitCommand.class})
+@Command(
+    name = "user",
+    description = "Manages users, their roles and their limits.",
+    subcommands = {
+      UserCommand.UserCreateCommand.class,
+      UserCommand.UserDeleteCommand.class,
+      UserCommand.UserListCommand.class,
+      UserCommand.UserGrantCommand.class,
+      UserCommand.UserRevokeCommand.class,
+      UserCommand.UserLimitCommand.class
+    })
 public final class UserCommand extends CommandGroup {
 
-  @Command(name = "create", description = {"Creates a user.", "The user authenticates with a token (`quorate token create`), or with a certificate whose common name is the name of the user (`quorate certs create --client`)."}, footer = {"", "Example:", "  quorate user create orders --role app"})
+  @Command(
+      name = "create",
+      description = {
+        "Creates a user.",
+        "The user authenticates with a token (`quorate token create`), or with a certificate whose"
+            + " common name is the name of the user (`quorate certs create --client`)."
+      },
+      footer = {"", "Example:", "  quorate user create orders --role app"})
   static final class UserCreateCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-@Option(names = "--role", split = ",", paramLabel = "ROLE", description = "Gives the user an existing role. May be repeated.")
-private List<String> roles = new ArrayList<>();
+    @Option(
+        names = "--role",
+        split = ",",
+        paramLabel = "ROLE",
+        description = "Gives the user an existing role. May be repeated.")
+    private List<String> roles = new ArrayList<>();
 
-@Override
-Result change(Auth auth) {
-auth.createUser(user, roles);
-return new Result("Created user " + user + ".", Json.fields().add("user", user).add("roles", roles));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.createUser(user, roles);
+      return new Result(
+          "Created user " + user + ".", Json.fields().add("user", user).add("roles", roles));
+    }
   }
 
-  @Command(name = "delete", description = "Deletes a user and revokes the user's tokens.", footer = {"", "Example:", "  quorate user delete orders"})
+  @Command(
+      name = "delete",
+      description = "Deletes a user and revokes the user's tokens.",
+      footer = {"", "Example:", "  quorate user delete orders"})
   static final class UserDeleteCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-
-@Override
-Result change(Auth auth) {
-auth.deleteUser(user);
-return new Result("Deleted user " + user + ".", Json.fields().add("user", user).add("deleted", true));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.deleteUser(user);
+      return new Result(
+          "Deleted user " + user + ".", Json.fields().add("user", user).add("deleted", true));
+    }
   }
 
-  @Command(name = "list", description = "Lists the users with their roles and limits.", footer = {"", "Example:", "  quorate user list -o json"})
+  @Command(
+      name = "list",
+      description = "Lists the users with their roles and limits.",
+      footer = {"", "Example:", "  quorate user list -o json"})
   static final class UserListCommand extends ClientCommand {
 
-@Override
-protected int run(QuorateClient client) {
-var users = client.admin().auth().policy().users();
-if (output().json()) {
-output().document(users.stream().map(user -> json(user.name(), user.limits()).add("roles", user.roles())).toList());
-} else {
-var table = new Table("USER", "ROLES", "REQUESTS/S", "STREAMS");
-for (var user : users) {
-table.row(user.name(), user.roles().isEmpty() ? "-" : String.join(",", user.roles()), limit(user.limits().requestsPerSecond()), limit(user.limits().maxStreams()));
-}
-output().text(table.toString());
-}
-return ExitCode.OK;
-}
+    @Override
+    protected int run(QuorateClient client) {
+      var users = client.admin().auth().policy().users();
+      if (output().json()) {
+        output()
+            .document(
+                users.stream()
+                    .map(user -> json(user.name(), user.limits()).add("roles", user.roles()))
+                    .toList());
+      } else {
+        var table = new Table("USER", "ROLES", "REQUESTS/S", "STREAMS");
+        for (var user : users) {
+          table.row(
+              user.name(),
+              user.roles().isEmpty() ? "-" : String.join(",", user.roles()),
+              limit(user.limits().requestsPerSecond()),
+              limit(user.limits().maxStreams()));
+        }
+        output().text(table.toString());
+      }
+      return ExitCode.OK;
+    }
   }
 
-  @Command(name = "grant", description = "Gives a role to a user.", footer = {"", "Example:", "  quorate user grant orders app"})
+  @Command(
+      name = "grant",
+      description = "Gives a role to a user.",
+      footer = {"", "Example:", "  quorate user grant orders app"})
   static final class UserGrantCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-@Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
-private String role = "";
+    @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
+    private String role = "";
 
-
-@Override
-Result change(Auth auth) {
-auth.grantRole(user, role);
-return new Result("Granted role %s to user %s.".formatted(role, user), Json.fields().add("user", user).add("granted", role));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.grantRole(user, role);
+      return new Result(
+          "Granted role %s to user %s.".formatted(role, user),
+          Json.fields().add("user", user).add("granted", role));
+    }
   }
 
-  @Command(name = "revoke", description = "Removes a role from a user.", footer = {"", "Example:", "  quorate user revoke orders app"})
+  @Command(
+      name = "revoke",
+      description = "Removes a role from a user.",
+      footer = {"", "Example:", "  quorate user revoke orders app"})
   static final class UserRevokeCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-@Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
-private String role = "";
+    @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
+    private String role = "";
 
-
-@Override
-Result change(Auth auth) {
-auth.revokeRole(user, role);
-return new Result("Revoked role %s from user %s.".formatted(role, user), Json.fields().add("user", user).add("revoked", role));
-}
+    @Override
+    Result change(Auth auth) {
+      auth.revokeRole(user, role);
+      return new Result(
+          "Revoked role %s from user %s.".formatted(role, user),
+          Json.fields().add("user", user).add("revoked", role));
+    }
   }
 
-  @Command(name = "limit", description = {"Sets the limits that each node applies to a user.", "A limit that is not specified stays as it is. 0 selects the node's default."}, footer = {"", "Example:", "  quorate user limit orders --requests-per-second 500 --max-streams 100"})
+  @Command(
+      name = "limit",
+      description = {
+        "Sets the limits that each node applies to a user.",
+        "A limit that is not specified stays as it is. 0 selects the node's default."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  quorate user limit orders --requests-per-second 500 --max-streams 100"
+      })
   static final class UserLimitCommand extends AuthChangeCommand {
-@Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-private String user = "";
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    private String user = "";
 
-@Option(names = "--requests-per-second", paramLabel = "N", description = "Maximum sustained request rate.")
-private @Nullable Integer rate;
+    @Option(
+        names = "--requests-per-second",
+        paramLabel = "N",
+        description = "Maximum sustained request rate.")
+    private @Nullable Integer rate;
 
-@Option(names = "--max-streams", paramLabel = "N", description = "Maximum number of concurrent streams, calls and HTTP requests.")
-private @Nullable Integer streams;
+    @Option(
+        names = "--max-streams",
+        paramLabel = "N",
+        description = "Maximum number of concurrent streams, calls and HTTP requests.")
+    private @Nullable Integer streams;
 
-@Override
-Result change(Auth auth) {
-if (rate == null && streams == null) {
-throw usage("specify --requests-per-second, --max-streams or both");
-}
-var current = auth.policy().users().stream().filter(each -> each.name().equals(user)).map(AuthUser::limits).findFirst().orElse(UserLimits.DEFAULT);
-var limits = new UserLimits(rate == null ? current.requestsPerSecond() : rate, streams == null ? current.maxStreams() : streams);
-auth.setLimits(user, limits);
-return new Result("Set the limits of user %s: requests per second %s, streams %s.".formatted(user, limit(limits.requestsPerSecond()), limit(limits.maxStreams())), json(user, limits));
-}
+    @Override
+    Result change(Auth auth) {
+      if (rate == null && streams == null) {
+        throw usage("specify --requests-per-second, --max-streams or both");
+      }
+      var current =
+          auth.policy().users().stream()
+              .filter(each -> each.name().equals(user))
+              .map(AuthUser::limits)
+              .findFirst()
+              .orElse(UserLimits.DEFAULT);
+      var limits =
+          new UserLimits(
+              rate == null ? current.requestsPerSecond() : rate,
+              streams == null ? current.maxStreams() : streams);
+      auth.setLimits(user, limits);
+      return new Result(
+          "Set the limits of user %s: requests per second %s, streams %s."
+              .formatted(user, limit(limits.requestsPerSecond()), limit(limits.maxStreams())),
+          json(user, limits));
+    }
   }
 
-private static String limit(int value) {
-return value == 0 ? "default" : Integer.toString(value);
-}
+  private static String limit(int value) {
+    return value == 0 ? "default" : Integer.toString(value);
+  }
 
-private static Json.Fields json(String user, UserLimits limits) {
-return Json.fields().add("user", user).add("requests_per_second", limits.requestsPerSecond()).add("max_streams", limits.maxStreams());
-}
+  private static Json.Fields json(String user, UserLimits limits) {
+    return Json.fields()
+        .add("user", user)
+        .add("requests_per_second", limits.requestsPerSecond())
+        .add("max_streams", limits.maxStreams());
+  }
 }

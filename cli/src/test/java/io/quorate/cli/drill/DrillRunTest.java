@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.QuorateClient;
 import io.quorate.cli.FakeCluster;
+import io.quorate.client.QuorateClient;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.drill.Drill;
 import io.quorate.harness.drill.DrillLock;

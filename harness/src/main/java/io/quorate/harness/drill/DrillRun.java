@@ -1,12 +1,11 @@
 package io.quorate.harness.drill;
 
-import java.util.function.Supplier;
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.checker.history.History;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicationMode;
 import io.quorate.client.WriteConcern;
@@ -27,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Runs one drill on the calling thread: checks the cluster's health, injects the faults under load,
@@ -181,7 +181,9 @@ public final class DrillRun {
     var hook = new Thread(this::onShutdown, "drill-undo");
     Runtime.getRuntime().addShutdownHook(hook);
     var client =
-        config.clients().get()
+        config
+            .clients()
+            .get()
             .timeout(config.timeout())
             .clientName("quorate-drill")
             .writeConcern(WriteConcern.COMMITTED)

@@ -98,7 +98,8 @@ public final class AotTrainingRun {
   }
 
   /** Waits until the node accepts writes, using the same request as {@code quorate up}. */
-  private static void awaitWritable(NodeHttpClient http, LocalNode node) throws InterruptedException {
+  private static void awaitWritable(NodeHttpClient http, LocalNode node)
+      throws InterruptedException {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!Boolean.TRUE.equals(writable(http, node))) {
       if (System.nanoTime() > deadline) {

@@ -1,11 +1,10 @@
 package io.quorate.harness.local;
 
-import javax.net.ssl.SSLContext;
-import io.quorate.tls.TrustAnchors;
 import io.quorate.client.TlsOptions;
 import io.quorate.harness.HarnessException;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLContext;
 
 /**
  * A directory with a CA and the certificates that it has issued, as {@code quorate certs create}

@@ -27,7 +27,11 @@ import org.jspecify.annotations.Nullable;
  * @param tls whether the nodes use the generated certificates in {@link #certificates}
  */
 public record ClusterFile(
-    Path directory, int basePort, Map<String, String> settings, List<LocalNode> nodes, boolean tls) {
+    Path directory,
+    int basePort,
+    Map<String, String> settings,
+    List<LocalNode> nodes,
+    boolean tls) {
   public static final String PRIMARY_REPLICA = "primary-replica";
 
   /** The setting that selects the replication mode. */
@@ -162,7 +166,8 @@ public record ClusterFile(
         directory,
         basePort,
         settings,
-        nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList(), tls);
+        nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList(),
+        tls);
   }
 
   /** Returns a copy whose ports start at the given base port. */
@@ -197,7 +202,7 @@ public record ClusterFile(
             .add("nodes", nodes.stream().map(LocalNode::toJson).toList())
             .add("mode", mode())
             .add("base_port", basePort)
-.add("tls", tls)
+            .add("tls", tls)
             .add("settings", settings);
     DurableFiles.replace(
         path(directory), (Json.text(document) + "\n").getBytes(StandardCharsets.UTF_8));
@@ -219,7 +224,8 @@ public record ClusterFile(
       map(root.getOrDefault("settings", Map.of()))
           .forEach((key, value) -> settings.put(key, String.valueOf(value)));
       var tls = Boolean.TRUE.equals(root.get("tls"));
-      return Optional.of(new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes, tls));
+      return Optional.of(
+          new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes, tls));
     } catch (IllegalArgumentException | com.fasterxml.jackson.core.JsonProcessingException e) {
       throw HarnessException.failed(path + " is not a valid cluster file: " + e.getMessage());
     }

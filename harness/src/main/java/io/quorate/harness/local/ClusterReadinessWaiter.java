@@ -1,11 +1,11 @@
 package io.quorate.harness.local;
 
-import javax.net.ssl.SSLException;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.text.DurationFormat;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import javax.net.ssl.SSLException;
 
 /** Waits until every node of a local cluster reports that it can accept writes. */
 final class ClusterReadinessWaiter {

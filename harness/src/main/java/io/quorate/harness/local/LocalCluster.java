@@ -1,7 +1,7 @@
 package io.quorate.harness.local;
 
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.PortAllocator;

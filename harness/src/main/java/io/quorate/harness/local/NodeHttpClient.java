@@ -1,23 +1,23 @@
 package io.quorate.harness.local;
 
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.HttpsURLConnection;
-import java.util.function.Function;
-import java.util.Optional;
-import java.util.HashMap;
-import java.security.GeneralSecurityException;
-import java.nio.file.Path;
-import io.quorate.tls.TrustAnchors;
-import io.quorate.tls.CertifiedKey;
 import io.quorate.json.Json;
+import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
 
 /**
  * Queries a local node over HTTP. The regular gRPC client is not used, because initializing it

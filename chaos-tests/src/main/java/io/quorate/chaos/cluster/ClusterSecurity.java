@@ -1,0 +1,82 @@
+package io.quorate.chaos.cluster;
+
+import static io.quorate.harness.local.CertificateDirectory.ADMIN;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.harness.local.CertificateDirectory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.util.Map;
+
+/**
+ * Determines how a test connects to its cluster: in plaintext, or with TLS as the administrator.
+ * Each method reads the current certificate files. Thread-safe.
+ */
+public final class ClusterSecurity {
+  private final CertificateDirectory certificates;
+  private volatile boolean tls;
+
+  ClusterSecurity(CertificateDirectory certificates, boolean tls) {
+    this.certificates = certificates;
+    this.tls = tls;
+  }
+
+  /**
+   * Returns the CA and the certificates of the nodes and the administrator. They exist after {@link
+   * ClusterBuilder#tls} or {@link ClusterBuilder#certificates}.
+   */
+  public CertificateDirectory certificates() {
+    return certificates;
+  }
+
+  void setTls(boolean enabled) {
+    tls = enabled;
+  }
+
+  /** Returns a client builder without endpoints. */
+  public QuorateClientBuilder clientBuilder() {
+    var builder = QuorateClient.builder();
+    return tls ? builder.tls(certificates.clientOptions(ADMIN)) : builder;
+  }
+
+  /** Returns the credentials for a raw gRPC channel. */
+  public ChannelCredentials channelCredentials() {
+    if (!tls) return InsecureChannelCredentials.create();
+    try {
+      return TlsChannelCredentials.newBuilder()
+          .trustManager(certificates.ca().toFile())
+          .keyManager(certificates.certificate(ADMIN).toFile(), certificates.key(ADMIN).toFile())
+          .build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Creates an HTTP client, which the caller must close. */
+  public HttpClient newHttpClient() {
+    return tls
+        ? HttpClient.newBuilder().sslContext(certificates.sslContext(ADMIN)).build()
+        : HttpClient.newHttpClient();
+  }
+
+  /** Returns the URI of a path on a node's HTTP port. */
+  public URI uri(ClusterNode node, String path) {
+    return URI.create((tls ? "https://" : "http://") + node.http() + path);
+  }
+
+  /** Returns the environment variables for a {@link CliRunner}. */
+  public Map<String, String> cliEnvironment() {
+    return tls
+        ? Map.of(
+            "QUORATE_CACERT", certificates.ca().toString(),
+            "QUORATE_CLIENT_CERT", certificates.certificate(ADMIN).toString(),
+            "QUORATE_CLIENT_KEY", certificates.key(ADMIN).toString())
+        : Map.of();
+  }
+}
