@@ -1,5 +1,7 @@
 package io.quorate.command;
 
+import io.quorate.proto.v1.AuthChange;
+
 /**
  * A command in the Raft log. Constructors validate their arguments, so every instance is valid.
  * Clients send {@link Operation}s; all other commands are proposed by the leader.
@@ -28,7 +30,7 @@ public sealed interface Command {
   default boolean isDataCommand() {
     return switch (this) {
       case Operation _, ExpireLeases _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
-      case RegisterNode _, ForgetNode _, RecordElection _, Configure _, SetReplicas _, Noop _ ->
+      case RegisterNode _, ForgetNode _, RecordElection _, Configure _, SetReplicas _, ChangeAuth _, Noop _ ->
           false;
     };
   }
@@ -121,6 +123,24 @@ public sealed interface Command {
     @Override
     public int minEntryVersion() {
       return Entry.REPLICA_SETS;
+    }
+  }
+
+  /** Changes users, roles or tokens, or turns access control on or off. */
+  record ChangeAuth(AuthChange change) implements Command {
+    public ChangeAuth {
+      change = AuthChangeValidator.canonical(change);
+    }
+
+    @Override
+    public int minEntryVersion() {
+      return Entry.ACCESS_CONTROL;
+    }
+
+    /** Returns only the kind of the change, because the change may contain a token's hash. */
+    @Override
+    public String toString() {
+      return "ChangeAuth[" + change.getKindCase() + "]";
     }
   }
 

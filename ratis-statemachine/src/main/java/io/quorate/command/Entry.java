@@ -22,7 +22,7 @@ public record Entry(
    * state from an entry. The semantics of existing versions must never change, because all nodes
    * must agree on them.
    */
-  public static final int VERSION = 7;
+  public static final int VERSION = 8;
 
   /**
    * The first log entry format version that stores all of an entry's results for a client session
@@ -82,6 +82,12 @@ public record Entry(
    */
   public static final int RECORDED_MODE = 7;
 
+  /**
+   * The first log entry format version that can change the access control policy, and in which
+   * sessions and leases have owners.
+   */
+  public static final int ACCESS_CONTROL = 8;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);
@@ -101,11 +107,15 @@ public record Entry(
             "a log entry of version %d cannot contain the command %s"
                 .formatted(version, proposed.command().getClass().getSimpleName()));
       }
+      if (version < ACCESS_CONTROL && !proposed.requester().isNone()) {
+        throw new InvalidCommandException(
+            "a log entry of version %d cannot name the user of a command".formatted(version));
+      }
     }
   }
 
   /**
-   * Returns a copy of this entry with only the membership and settings commands, for a witness (a
+   * Returns a copy of this entry with only the membership, settings and access control commands, for a witness (a
    * voter that stores no user data) to apply. Returns this entry itself if it contains only such
    * commands.
    */

@@ -63,10 +63,16 @@ public final class EntryCodec {
               command.getSessionId(),
               command.getSequence(),
               command.getAcknowledged(),
-              decode(command)));
+              decode(command), null, requester(command)));
     }
     return new Entry(
         wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
+  }
+
+  private static Requester requester(LogCommand wire) {
+    return wire.getUser().isEmpty() && !wire.getRestricted()
+        ? Requester.NONE
+        : new Requester(wire.getUser(), wire.getRestricted());
   }
 
   private static LogCommand encode(ProposedCommand proposed) {
@@ -75,6 +81,9 @@ public final class EntryCodec {
             .setSessionId(proposed.sessionId())
             .setSequence(proposed.sequence())
             .setAcknowledged(proposed.acknowledged());
+    if (!proposed.requester().isNone()) {
+      wire.setUser(proposed.requester().user()).setRestricted(proposed.requester().restricted());
+    }
     switch (proposed.command()) {
       case Command.Operation operation ->
           wire.setOperation(
@@ -89,7 +98,8 @@ public final class EntryCodec {
       case Command.RecordElection election -> wire.setRecordElection(ClusterCodec.encode(election));
       case Command.DigestMark() -> wire.getDigestMarkBuilder();
       case Command.Configure configure -> wire.setConfigure(ClusterCodec.encode(configure));
-      case Command.Noop() -> wire.getNoopBuilder();
+      case Command.ChangeAuth auth -> wire.setAuthChange(auth.change());
+ case Command.Noop() -> wire.getNoopBuilder();
       case Command.SetReplicas(ReplicaSet replicas) ->
           wire.setSetReplicas(ClusterCodec.encode(replicas));
     }
@@ -110,7 +120,8 @@ public final class EntryCodec {
       case CONFIGURE -> ClusterCodec.decode(wire.getConfigure());
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
-      case AUTH_CHANGE, KIND_NOT_SET ->
+      case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
+ case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

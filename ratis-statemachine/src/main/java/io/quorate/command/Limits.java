@@ -70,6 +70,24 @@ public final class Limits {
   public static final long LEASE_TTL_MAX_MS = 31L * 24 * 3600 * 1000;
   public static final int CLIENT_NAME_BYTES = 256;
 
+  /** The maximum length of the name of a user or role. */
+  public static final int AUTH_NAME_CHARS = 64;
+
+  public static final int USERS = 10_000;
+  public static final int ROLES = 1000;
+  public static final int TOKENS = 10_000;
+  public static final int USER_ROLES = 100;
+  public static final int ROLE_GRANTS = 1000;
+
+  /** The maximum encoded size of one change to the access control policy. */
+  public static final int AUTH_CHANGE_BYTES = 1024 * 1024;
+
+  /**
+   * The maximum encoded size of the access control policy. It bounds the work of a change, and lets
+   * the policy fit in a gRPC message of the default maximum size.
+   */
+  public static final int AUTH_POLICY_BYTES = 3 * 1024 * 1024;
+
   private Limits() {}
 
   static void checkKey(Bytes key) {

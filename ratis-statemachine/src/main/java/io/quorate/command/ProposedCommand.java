@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param acknowledged the sequence number up to which the client has received all results
  * @param wire the command exactly as {@link OperationCodec#encode} would encode it, or null if it
  *     has yet to be encoded
+ * @param requester the user on whose behalf the command is applied
  */
 public record ProposedCommand(
-    long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
+    long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire, Requester requester) {
   public ProposedCommand {
     if (sessionId < 0 || sequence < 0 || acknowledged < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
@@ -30,11 +31,44 @@ public record ProposedCommand(
     }
   }
 
+  public ProposedCommand(long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
+    this(sessionId, sequence, acknowledged, command, wire, Requester.NONE);
+  }
+
   public ProposedCommand(long sessionId, long sequence, long acknowledged, Command command) {
     this(sessionId, sequence, acknowledged, command, null);
   }
 
   public static ProposedCommand of(Command command) {
     return new ProposedCommand(0, 0, 0, command);
+  }
+
+  /**
+   * Returns this command on behalf of a user. The user is omitted if it cannot affect the result,
+   * which keeps the log entries of unrestricted writes small.
+   */
+  public ProposedCommand by(Requester user) {
+    boolean affectsResult =
+        user.restricted()
+            || command instanceof SessionOperation.Open
+            || command instanceof LeaseOperation.Grant;
+    return affectsResult
+        ? new ProposedCommand(sessionId, sequence, acknowledged, command, wire, user)
+        : this;
+  }
+
+  /** Returns the lowest {@link Entry#version} that can express this command and its restriction. */
+  public int minEntryVersion() {
+    return Math.max(command.minEntryVersion(), requester.restricted() ? Entry.ACCESS_CONTROL : 1);
+  }
+
+  /**
+   * Returns this command for an entry of the given version. In a version without owners, an
+   * unrestricted command creates a session or lease that has no owner.
+   */
+  public ProposedCommand forEntryVersion(int version) {
+    return version >= Entry.ACCESS_CONTROL || requester.restricted()
+        ? this
+        : new ProposedCommand(sessionId, sequence, acknowledged, command, wire);
   }
 }

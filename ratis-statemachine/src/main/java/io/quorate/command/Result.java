@@ -106,6 +106,7 @@ public sealed interface Result {
     ABANDONED,
     OVERLOADED,
     INVALID,
-    TOO_LARGE
-  }
+ TOO_LARGE,
+ REFUSED
+ }
 }

@@ -1,5 +1,8 @@
 package io.quorate.engine;
 
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.command.Requester;
+import io.quorate.auth.AuthTable;
 import io.quorate.change.ChangeLog;
 import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.DeleteTargets;
@@ -55,6 +58,7 @@ final class CommandApplier {
   private final ChangeLog changes;
   private final SessionTable sessions;
   private final Digest digest;
+ private final AuthTable auth;
   private final KvHeaderCache headers = new KvHeaderCache();
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
@@ -63,6 +67,7 @@ final class CommandApplier {
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session);
     digest = Digest.load(state);
+ auth = new AuthTable(state);
     settings = ClusterTable.settings(state);
     replicas = ClusterTable.replicas(state);
   }
@@ -96,7 +101,11 @@ final class CommandApplier {
     return replicas;
   }
 
-  Hash128 digestRoot() {
+  AuthPolicy authPolicy() {
+ return auth.policy();
+ }
+
+ Hash128 digestRoot() {
     return digest.root();
   }
 
@@ -109,6 +118,9 @@ final class CommandApplier {
     private final DocumentTable documents;
     private boolean digestMarked;
     private int entryVersion;
+
+ /** The user of the command that is being executed. */
+ private Requester requester = Requester.NONE;
 
     EntryContext(Batch batch) {
       this.batch = batch;
@@ -153,13 +165,14 @@ final class CommandApplier {
 
     /**
      * Returns whether a command may be postponed to a later log entry when this entry reaches its
-     * work limit. Cluster metadata commands are never postponed, because they are cheap. A put that
+     * work limit. Membership and settings commands are never postponed, because they are cheap. A put that
      * may already have been acknowledged is not postponed either, because it must take effect.
      */
     private static boolean isDeferrable(Entry entry, Command command) {
       return switch (command) {
         case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
         case Command.DigestMark _ -> false;
+ case Command.ChangeAuth _ -> true;
         default -> command.isDataCommand();
       };
     }
@@ -218,18 +231,18 @@ final class CommandApplier {
     // The switch has no default branch, so that adding a command type without handling it here is
     // a compile error.
     private Result execute(ProposedCommand proposed, int ordinal) {
-      return switch (proposed.command()) {
-        case KvOperation.Put put -> kv.put(put);
+      requester = proposed.requester();
+ return switch (proposed.command()) { case KvOperation.Put put -> kv.put(put);
         case KvOperation.Delete delete -> kv.delete(delete);
         case KvOperation.DeleteRange range -> kv.deleteRange(range);
         case KvOperation.Transaction transaction ->
             atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
-        case LeaseOperation.Grant grant -> leases.grant(grant, derivedId(ordinal));
-        case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive);
-        case LeaseOperation.Revoke revoke -> leases.revoke(revoke);
+        case LeaseOperation.Grant grant -> leases.grant(grant, derivedId(ordinal), requester.user());
+        case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive, requester);
+        case LeaseOperation.Revoke revoke -> leases.revoke(revoke, requester);
         case SessionOperation.Open open ->
-            sessions.open(open, sessionId(open, ordinal), batch, sessionLimits());
-        case SessionOperation.Close close -> sessions.close(close, batch);
+            sessions.open(open, sessionId(open, ordinal), requester.user(), batch, sessionLimits());
+        case SessionOperation.Close close -> sessions.close(close, requester, batch);
         case SessionOperation.Resolve resolve ->
             sessions.resolve(resolve, proposed, batch, sessionLimits());
         case DocumentOperation.CreateCollection create ->
@@ -251,7 +264,8 @@ final class CommandApplier {
             done(() -> settings = ClusterTable.configure(change, settings, batch));
         case Command.SetReplicas(ReplicaSet next) ->
             done(() -> replicas = ClusterTable.setReplicas(next, batch));
-        case Command.Noop() -> new Result.Done();
+        case Command.ChangeAuth change -> auth.change(change, batch);
+ case Command.Noop() -> new Result.Done();
       };
     }
 
@@ -287,7 +301,7 @@ final class CommandApplier {
 
     @Override
     public boolean leaseAlive(long leaseId) {
-      return leases.isAlive(leaseId);
+      return leases.isUsable(leaseId, requester);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import io.quorate.proto.v1.AuthPolicy;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
@@ -173,6 +174,7 @@ public final class Engine implements AutoCloseable {
         TermHistory.load(store),
         loaded.settings(),
         loaded.replicas(),
+ loaded.authPolicy(),
         loaded.digestRoot(),
         loaded.changes().first(),
         loaded.changes().next(),
@@ -246,6 +248,14 @@ public final class Engine implements AutoCloseable {
   /** Returns the replicated settings as of the last applied entry. */
   public ReplicatedSettings settings() {
     return head.settings();
+  }
+
+  /**
+   * Returns the access control policy as of the last applied entry, including token hashes. The
+   * same instance is returned until the policy changes.
+   */
+  public AuthPolicy authPolicy() {
+    return head.authPolicy();
   }
 
   /** Returns an upper bound on the log index of the last change to the set of registered nodes. */
@@ -340,6 +350,7 @@ public final class Engine implements AutoCloseable {
             before.history().with(term, index),
             loaded.settings(),
             loaded.replicas(),
+ loaded.authPolicy(),
             loaded.digestRoot(),
             loaded.changes().first(),
             loaded.changes().next(),
@@ -564,7 +575,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Creates an on-disk snapshot that contains only cluster metadata, for a witness (a voter that
+   * Creates an on-disk snapshot that contains only cluster metadata and the access control policy, for a witness (a voter that
    * stores no user data). The snapshot's size does not depend on the amount of user data.
    */
   public Checkpoint checkpointWithoutData(Path directory) {
@@ -595,6 +606,11 @@ public final class Engine implements AutoCloseable {
         if (value != null) {
           batch.put(ColumnFamily.META, key, value);
         }
+      }
+      Bytes policy = snapshot.get(ColumnFamily.LEASE, Keyspace.AUTH_POLICY_KEY);
+      if (policy != null) {
+        batch.put(ColumnFamily.LEASE, Keyspace.AUTH_POLICY_KEY, policy);
+        Digest.load(copy).update(batch);
       }
       copy.write(batch);
       copy.flush();

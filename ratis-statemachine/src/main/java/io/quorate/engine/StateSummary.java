@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ReplicaSet;
@@ -25,6 +26,7 @@ record StateSummary(
     TermHistory history,
     ReplicatedSettings settings,
     @Nullable ReplicaSet replicas,
+ AuthPolicy authPolicy,
     Hash128 digestRoot,
     long firstChange,
     long nextChange,
@@ -39,9 +41,7 @@ record StateSummary(
         position,
         timeMs,
         newHistory,
-        settings,
-        replicas,
-        digestRoot,
+        settings, replicas, authPolicy, digestRoot,
         firstChange,
         nextChange,
         changeBytes,

@@ -1,5 +1,7 @@
 package io.quorate.engine;
 
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.command.Requester;
 import io.quorate.change.ChangeHeaders;
 import io.quorate.change.ChangeLogReader;
 import io.quorate.change.ChangeRecord;
@@ -151,12 +153,27 @@ public final class StateView implements AutoCloseable {
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {
-    return LeaseQuery.get(state, leaseId, head.timeMs());
+    return lease(leaseId, Requester.NONE);
+  }
+
+  /** Returns a lease, or empty if it does not exist or the requester may not use it. */
+  public Optional<LeaseInfo> lease(long leaseId, Requester requester) {
+    return LeaseQuery.get(state, leaseId, requester, head.timeMs());
   }
 
   /** Returns a page of leases in unsigned ID order, starting at the given ID. */
   public List<LeaseInfo> leases(long from, int limit) {
-    return LeaseQuery.list(state, from, limit, head.timeMs());
+    return leases(from, limit, Requester.NONE);
+  }
+
+  /** Returns a page of the leases that the requester may use, like {@link #leases(long, int)}. */
+  public List<LeaseInfo> leases(long from, int limit, Requester requester) {
+    return LeaseQuery.list(state, from, limit, requester, head.timeMs());
+  }
+
+  /** Returns the access control policy, including token hashes. */
+  public AuthPolicy authPolicy() {
+    return head.authPolicy();
   }
 
   public CollectionList collections(ListCollections request, SearchIndex indexes) {

@@ -11,7 +11,7 @@ import io.quorate.store.StateReader;
  * The user-facing identity of a stored record.
  *
  * @param kind one of key, document, index (an index record that refers to a document), collection,
- *     lease or session
+ * lease, session or policy
  * @param collection the collection name for a document's records, otherwise empty
  * @param key the key, or the ID of the document, lease or session
  */
@@ -19,7 +19,10 @@ public record StoredRecordIdentity(String kind, String collection, Bytes key) {
   static StoredRecordIdentity of(StateReader state, ColumnFamily columnFamily, Bytes key) {
     return switch (columnFamily) {
       case KV -> new StoredRecordIdentity("key", "", key);
-      case LEASE -> new StoredRecordIdentity("lease", "", id(key));
+      case LEASE ->
+          key.equals(Keyspace.AUTH_POLICY_KEY)
+              ? new StoredRecordIdentity("policy", "", Bytes.utf8("auth"))
+              : new StoredRecordIdentity("lease", "", id(key));
       case SESSION -> new StoredRecordIdentity("session", "", id(key));
       case VECTOR -> ofDocument(state, "document", BigEndianLongs.get(key.array(), 0), key.from(8));
       case DOCUMENT ->

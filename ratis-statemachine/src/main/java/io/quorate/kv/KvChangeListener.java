@@ -4,7 +4,7 @@ import io.quorate.command.KeyValue;
 
 /** Callbacks through which key-value writes update leases and the change log. */
 public interface KvChangeListener {
-  /** Returns whether the lease is alive, so that keys can be attached to it. */
+  /** Returns whether the lease is alive and the current command may attach keys to it. */
   boolean leaseAlive(long leaseId);
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.lease;
 
+import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -14,25 +15,35 @@ import org.jspecify.annotations.Nullable;
  *     index
  * @param ending whether the lease was revoked or has expired and its keys are being deleted; such a
  *     lease cannot be renewed
+ * @param owner the user who was granted the lease, or an empty string if it has no owner
  */
-record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys) {
-  static @Nullable Lease read(StateReader state, long id) {
+record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, String owner) {
+ private static final int FIXED_BYTES = 25;
+
+ static @Nullable Lease read(StateReader state, long id) {
     Bytes stored = state.get(ColumnFamily.LEASE, Keyspace.leaseHeader(id));
     return stored == null ? null : decode(id, stored);
   }
 
+  /** Reads a lease, or returns null if it does not exist or the requester may not use it. */
+  static @Nullable Lease read(StateReader state, long id, Requester requester) {
+    Lease lease = read(state, id);
+    return lease != null && requester.mayUse(lease.owner) ? lease : null;
+  }
+
   static Lease decode(long id, Bytes stored) {
     ByteBuffer buffer = ByteBuffer.wrap(stored.array());
-    return new Lease(id, buffer.getLong(), buffer.getLong(), buffer.get() != 0, buffer.getLong());
+    return new Lease(id, buffer.getLong(), buffer.getLong(), buffer.get() != 0, buffer.getLong(), stored.from(FIXED_BYTES).utf8());
   }
 
   Bytes encode() {
+ Bytes name = Bytes.utf8(owner);
     return Bytes.wrap(
-        ByteBuffer.allocate(25)
+        ByteBuffer.allocate(FIXED_BYTES + name.size())
             .putLong(ttlMs)
             .putLong(expiresMs)
             .put((byte) (ending ? 1 : 0))
-            .putLong(keys)
+            .putLong(keys).put(name.array())
             .array());
   }
 
@@ -41,15 +52,15 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys) {
   }
 
   Lease withExpiry(long newExpiresMs) {
-    return new Lease(id, ttlMs, newExpiresMs, ending, keys);
+    return new Lease(id, ttlMs, newExpiresMs, ending, keys, owner);
   }
 
   Lease withKeys(long newKeys) {
-    return new Lease(id, ttlMs, expiresMs, ending, newKeys);
+    return new Lease(id, ttlMs, expiresMs, ending, newKeys, owner);
   }
 
   Lease markEnding() {
-    return new Lease(id, ttlMs, expiresMs, true, keys);
+    return new Lease(id, ttlMs, expiresMs, true, keys, owner);
   }
 
   LeaseInfo infoAt(long timeMs) {

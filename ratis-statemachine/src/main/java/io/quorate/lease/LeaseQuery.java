@@ -1,5 +1,6 @@
 package io.quorate.lease;
 
+import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -15,14 +16,15 @@ public final class LeaseQuery {
 
   private LeaseQuery() {}
 
-  public static Optional<LeaseInfo> get(StateReader state, long leaseId, long timeMs) {
-    return Optional.ofNullable(Lease.read(state, leaseId)).map(lease -> lease.infoAt(timeMs));
+  /** Returns a lease, or empty if it does not exist or the requester may not use it. */
+ public static Optional<LeaseInfo> get(StateReader state, long leaseId, Requester requester, long timeMs) {
+    return Optional.ofNullable(Lease.read(state, leaseId, requester)).map(lease -> lease.infoAt(timeMs));
   }
 
   /**
-   * Returns up to {@code limit} leases in unsigned order of their IDs, starting at ID {@code from}.
+   * Returns up to {@code limit} leases in unsigned order of their IDs, starting at ID {@code from}. Skips the leases that the requester may not use.
    */
-  public static List<LeaseInfo> list(StateReader state, long from, int limit, long timeMs) {
+  public static List<LeaseInfo> list(StateReader state, long from, int limit, Requester requester, long timeMs) {
     var leases = new ArrayList<LeaseInfo>();
     if (limit > 0) {
       state.scan(
@@ -30,7 +32,10 @@ public final class LeaseQuery {
           Keyspace.leaseHeader(from),
           Keyspace.LEASE_HEADERS.prefixEnd(),
           (key, value) -> {
-            leases.add(Lease.decode(Keyspace.firstNumber(key), value.bytes()).infoAt(timeMs));
+            Lease lease = Lease.decode(Keyspace.firstNumber(key), value.bytes());
+ if (requester.mayUse(lease.owner())) {
+ leases.add(lease.infoAt(timeMs));
+ }
             return leases.size() < limit;
           });
     }

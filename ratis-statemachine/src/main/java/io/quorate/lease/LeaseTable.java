@@ -1,5 +1,6 @@
 package io.quorate.lease;
 
+import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.LeaseOperation;
@@ -27,30 +28,31 @@ public final class LeaseTable {
    * Grants a lease whose TTL starts at the entry's cluster time.
    *
    * @param derivedId the lease ID to use if the command does not specify one
-   */
-  public Result grant(LeaseOperation.Grant grant, long derivedId) {
+ * @param owner the name of the user, or an empty string for a lease without an owner
+ */
+  public Result grant(LeaseOperation.Grant grant, long derivedId, String owner) {
     long id = grant.leaseId() == 0 ? derivedId : grant.leaseId();
     if (Lease.read(batch, id) != null) {
       return new Result.Rejected(
           Result.Reason.ALREADY_EXISTS, "lease " + id + " exists already", 0);
     }
-    var lease = new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), false, 0);
+    var lease = new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), false, 0, owner);
     batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
     effects.changed(id, grant.ttlMs(), "granted");
     return toResult(lease, 0, false);
   }
 
-  public Result keepAlive(LeaseOperation.KeepAlive keepAlive) {
-    Lease lease = Lease.read(batch, keepAlive.leaseId());
+  public Result keepAlive(LeaseOperation.KeepAlive keepAlive, Requester requester) {
+    Lease lease = Lease.read(batch, keepAlive.leaseId(), requester);
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
       return notFound(keepAlive.leaseId());
     }
     return toResult(moveExpiry(lease, batch.timeMs() + lease.ttlMs()), 0, false);
   }
 
-  public Result revoke(LeaseOperation.Revoke revoke) {
-    Lease lease = Lease.read(batch, revoke.leaseId());
+  public Result revoke(LeaseOperation.Revoke revoke, Requester requester) {
+    Lease lease = Lease.read(batch, revoke.leaseId(), requester);
     if (lease == null || lease.ending()) {
       return notFound(revoke.leaseId());
     }
@@ -138,9 +140,9 @@ public final class LeaseTable {
     return keys;
   }
 
-  /** Returns whether the lease is alive, so that keys can be attached to it. */
-  public boolean isAlive(long leaseId) {
-    Lease lease = Lease.read(batch, leaseId);
+  /** Returns whether the lease is alive and the requester may attach keys to it. */
+ public boolean isUsable(long leaseId, Requester requester) {
+ Lease lease = Lease.read(batch, leaseId, requester);
     return lease != null && lease.aliveAt(batch.timeMs());
   }
 

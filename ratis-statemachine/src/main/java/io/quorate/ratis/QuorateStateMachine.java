@@ -149,7 +149,8 @@ public final class QuorateStateMachine extends BaseStateMachine {
   private static boolean isVisibleToClients(Entry entry) {
     for (ProposedCommand proposed : entry.commands()) {
       if (proposed.command() instanceof Command.Operation
-          || proposed.command() instanceof Command.ExpireLeases) {
+          || proposed.command() instanceof Command.ExpireLeases
+ || proposed.command() instanceof Command.ChangeAuth) {
         return true;
       }
     }

@@ -1,5 +1,6 @@
 package io.quorate.session;
 
+import io.quorate.command.Requester;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -80,8 +81,7 @@ public final class SessionTable {
   public Optional<AppliedCommand> precheck(
       ProposedCommand proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
-    if (session == null || !session.aliveAt(batch.timeMs())) {
-      return Optional.of(rejected(batch, expired(proposed.sessionId())));
+    if (session == null || !session.isUsableBy(proposed.requester(), batch.timeMs())) { return Optional.of(rejected(batch, expired(proposed.sessionId())));
     }
     touch(session, batch, limits);
     acknowledge(session, proposed.acknowledged(), batch);
@@ -151,7 +151,7 @@ public final class SessionTable {
         session.lastSequence(),
         Math.min(
             limits.maxResults() - session.results(),
-            (limits.maxBytes() - session.bytes) / MAX_PUT_RESULT_BYTES));
+            (limits.maxBytes() - session.bytes) / MAX_PUT_RESULT_BYTES), session.header.owner());
   }
 
   private static AppliedCommand rejected(Batch batch, Result.Rejected rejection) {
@@ -216,13 +216,13 @@ public final class SessionTable {
    * share a session.
    */
   public Result open(
-      SessionOperation.Open open, long sessionId, Batch batch, SessionLimits limits) {
+      SessionOperation.Open open, long sessionId, String owner, Batch batch, SessionLimits limits) {
     if (find(sessionId, batch) != null) {
       // Report the ID collision as a retryable error, because a retry gets a different session ID.
       return new Result.Rejected(
           Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
     }
-    var header = new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, open.client());
+    var header = new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.client());
     batch.putNew(ColumnFamily.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
     batch.putNew(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
@@ -232,10 +232,10 @@ public final class SessionTable {
     return new Result.SessionOpened(sessionId, limits.ttlMs());
   }
 
-  /** Closes a session. Succeeds even if the session is already closed. */
-  public Result close(SessionOperation.Close close, Batch batch) {
+  /** Closes a session. Succeeds without any effect if the session is already closed or the requester may not use it. */
+  public Result close(SessionOperation.Close close, Requester requester, Batch batch) {
     Session session = find(close.sessionId(), batch);
-    if (session != null && session.aliveAt(batch.timeMs())) {
+    if (session != null && session.isUsableBy(requester, batch.timeMs())) {
       endSession(session, "closed", batch);
       drop(session, Limits.KEYS_PER_CHUNK, batch);
     }
@@ -259,8 +259,7 @@ public final class SessionTable {
       return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
     }
     Session session = find(resolve.sessionId(), batch);
-    if (session == null || !session.aliveAt(batch.timeMs())) {
-      return expired(resolve.sessionId());
+    if (session == null || !session.isUsableBy(resolveCommand.requester(), batch.timeMs())) { return expired(resolve.sessionId());
     }
     if (resolve.sequence() <= session.acknowledged) {
       return stale(session, resolve.sequence());

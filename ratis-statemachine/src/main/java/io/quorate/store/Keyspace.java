@@ -11,10 +11,11 @@ import java.nio.charset.StandardCharsets;
  *
  * <pre>
  * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 value
- * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8
+ * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
  *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
- * session  'h' sessionId:8                → expires:8 opened:8 acknowledged:8 ended:1 client
+ *          'a'                            → AuthPolicy (auth.proto); absent until the policy is first changed
+ * session  'h' sessionId:8                → expires:8 opened:8 acknowledged:8 flags:1 [ownerLength:2 owner] client
  *          'i' sessionId:8 index:8        → the session's results from one log entry; see ResultRecord
  *          'r' sessionId:8 sequence:8     → the result of one operation, written by version 1 entries
  *          'e' expires:8 sessionId:8      → (empty)          sessions by expiration time
@@ -47,7 +48,7 @@ public final class Keyspace {
    * The version of the on-disk format. Increment it for every change that an older release cannot
    * read, and migrate the data when the database is opened.
    */
-  public static final int FORMAT = 3;
+  public static final int FORMAT = 4;
 
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");
@@ -67,6 +68,12 @@ public final class Keyspace {
   public static final Bytes REPLICAS_KEY = Bytes.utf8("p");
   public static final Bytes COLLECTIONS = Bytes.utf8("c");
   public static final Bytes DROPPED = Bytes.utf8("g");
+
+  /**
+   * The key of the access control policy. It is in the lease column family because digests and
+   * scrubs cover that family, also while some members run an older release.
+   */
+  public static final Bytes AUTH_POLICY_KEY = Bytes.utf8("a");
 
   private Keyspace() {}
 

@@ -175,7 +175,8 @@ final class Model {
         int deleted = removeLease(revoke.leaseId(), 1000);
         yield new Result.LeaseDone(revoke.leaseId(), lease.ttlMs, 0, deleted, false);
       }
-      case SessionOperation.Open open -> {
+      case Command.ChangeAuth _ -> throw new UnsupportedOperationException();
+ case SessionOperation.Open open -> {
         long id = version >= 3 && open.sessionId() != 0 ? open.sessionId() : derived;
         var session = new Session();
         session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;

@@ -50,7 +50,7 @@ class EarlyAckPolicyTest {
 
   @Test
   void noSessionPutIsEligibleInANewTermUntilAnEntryIsApplied() {
-    EarlyAckPolicy policy = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100));
+    EarlyAckPolicy policy = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100, ""));
     assertTrue(policy.beginTerm());
     AtomicBoolean applied = new AtomicBoolean();
     assertTrue(policy.eligibleCommands(put(1, 1), applied::get).isEmpty());
@@ -68,7 +68,7 @@ class EarlyAckPolicyTest {
   void aSessionExpiredByAnInFlightEntryStaysExpired() {
     EarlyAckPolicy policy =
         new EarlyAckPolicy(
-            () -> true, (_, timeMs) -> new SessionCapacity(0, timeMs < 10 ? 100 : 0));
+            () -> true, (_, timeMs) -> new SessionCapacity(0, timeMs < 10 ? 100 : 0, ""));
     assertTrue(policy.eligibleCommands(put(1, 10), () -> false).isEmpty());
     assertTrue(policy.eligibleCommands(put(2, 9), () -> false).isEmpty());
   }
@@ -102,7 +102,7 @@ class EarlyAckPolicyTest {
       assertEquals(
           EnumSet.complementOf(
               EnumSet.of(
-                  Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE)),
+                  Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE, Result.Reason.REFUSED)),
           rejections,
           "seed " + seed);
     }
