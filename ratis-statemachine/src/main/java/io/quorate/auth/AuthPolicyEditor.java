@@ -2,7 +2,6 @@ package io.quorate.auth;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.quorate.command.KeyValueCodec;
-import java.util.Locale;
 import io.quorate.command.Limits;
 import io.quorate.command.Result;
 import io.quorate.command.Result.Reason;
@@ -14,6 +13,7 @@ import io.quorate.proto.v1.AuthUser;
 import io.quorate.proto.v1.Grant;
 import io.quorate.proto.v1.RoleBinding;
 import java.util.LinkedHashSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -177,7 +177,12 @@ final class AuthPolicyEditor {
               + " ms since 1970, and the leader's clock reads "
               + wallMs);
     }
-    add(tokens, "token", token.getId(), token.toBuilder().setCreatedMs(wallMs).build(), Limits.TOKENS);
+    add(
+        tokens,
+        "token",
+        token.getId(),
+        token.toBuilder().setCreatedMs(wallMs).build(),
+        Limits.TOKENS);
   }
 
   /**
@@ -213,7 +218,14 @@ final class AuthPolicyEditor {
     if (count > limit) {
       throw new Rejection(
           Reason.REFUSED,
-          subject + " would have " + count + " " + unit + ", but at most " + limit + " are allowed");
+          subject
+              + " would have "
+              + count
+              + " "
+              + unit
+              + ", but at most "
+              + limit
+              + " are allowed");
     }
   }
 

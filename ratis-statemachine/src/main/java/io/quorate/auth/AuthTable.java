@@ -1,8 +1,5 @@
 package io.quorate.auth;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Set;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -17,6 +14,9 @@ import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Stores the access control policy and caches it between log entries. If a batch fails to be

@@ -30,7 +30,13 @@ public sealed interface Command {
   default boolean isDataCommand() {
     return switch (this) {
       case Operation _, ExpireLeases _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
-      case RegisterNode _, ForgetNode _, RecordElection _, Configure _, SetReplicas _, ChangeAuth _, Noop _ ->
+      case RegisterNode _,
+          ForgetNode _,
+          RecordElection _,
+          Configure _,
+          SetReplicas _,
+          ChangeAuth _,
+          Noop _ ->
           false;
     };
   }

@@ -115,9 +115,9 @@ public record Entry(
   }
 
   /**
-   * Returns a copy of this entry with only the membership, settings and access control commands, for a witness (a
-   * voter that stores no user data) to apply. Returns this entry itself if it contains only such
-   * commands.
+   * Returns a copy of this entry with only the membership, settings and access control commands,
+   * for a witness (a voter that stores no user data) to apply. Returns this entry itself if it
+   * contains only such commands.
    */
   public Entry withoutData() {
     List<ProposedCommand> clusterCommands =

@@ -63,7 +63,9 @@ public final class EntryCodec {
               command.getSessionId(),
               command.getSequence(),
               command.getAcknowledged(),
-              decode(command), null, requester(command)));
+              decode(command),
+              null,
+              requester(command)));
     }
     return new Entry(
         wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
@@ -99,7 +101,7 @@ public final class EntryCodec {
       case Command.DigestMark() -> wire.getDigestMarkBuilder();
       case Command.Configure configure -> wire.setConfigure(ClusterCodec.encode(configure));
       case Command.ChangeAuth auth -> wire.setAuthChange(auth.change());
- case Command.Noop() -> wire.getNoopBuilder();
+      case Command.Noop() -> wire.getNoopBuilder();
       case Command.SetReplicas(ReplicaSet replicas) ->
           wire.setSetReplicas(ClusterCodec.encode(replicas));
     }
@@ -121,7 +123,7 @@ public final class EntryCodec {
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
- case KIND_NOT_SET ->
+      case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

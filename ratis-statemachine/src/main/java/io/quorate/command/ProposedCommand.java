@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param requester the user on whose behalf the command is applied
  */
 public record ProposedCommand(
-    long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire, Requester requester) {
+    long sessionId,
+    long sequence,
+    long acknowledged,
+    Command command,
+    @Nullable Operation wire,
+    Requester requester) {
   public ProposedCommand {
     if (sessionId < 0 || sequence < 0 || acknowledged < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
@@ -31,7 +36,8 @@ public record ProposedCommand(
     }
   }
 
-  public ProposedCommand(long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
+  public ProposedCommand(
+      long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
     this(sessionId, sequence, acknowledged, command, wire, Requester.NONE);
   }
 

@@ -106,7 +106,7 @@ public sealed interface Result {
     ABANDONED,
     OVERLOADED,
     INVALID,
- TOO_LARGE,
- REFUSED
- }
+    TOO_LARGE,
+    REFUSED
+  }
 }

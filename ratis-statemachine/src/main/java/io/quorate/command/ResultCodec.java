@@ -159,7 +159,7 @@ public final class ResultCodec {
       case OVERLOADED -> ErrorCode.OVERLOADED;
       case INVALID -> ErrorCode.INVALID_ARGUMENT;
       case TOO_LARGE -> ErrorCode.TOO_LARGE;
- case REFUSED -> ErrorCode.REFUSED;
+      case REFUSED -> ErrorCode.REFUSED;
     };
   }
 

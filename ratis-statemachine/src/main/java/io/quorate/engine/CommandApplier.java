@@ -1,7 +1,5 @@
 package io.quorate.engine;
 
-import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.command.Requester;
 import io.quorate.auth.AuthTable;
 import io.quorate.change.ChangeLog;
 import io.quorate.change.ChangeLogRetention;
@@ -19,6 +17,7 @@ import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
 import io.quorate.command.SessionOperation;
@@ -30,6 +29,7 @@ import io.quorate.kv.KvHeaderCache;
 import io.quorate.kv.KvTable;
 import io.quorate.lease.LeaseChangeListener;
 import io.quorate.lease.LeaseTable;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
@@ -58,7 +58,7 @@ final class CommandApplier {
   private final ChangeLog changes;
   private final SessionTable sessions;
   private final Digest digest;
- private final AuthTable auth;
+  private final AuthTable auth;
   private final KvHeaderCache headers = new KvHeaderCache();
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
@@ -67,7 +67,7 @@ final class CommandApplier {
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session);
     digest = Digest.load(state);
- auth = new AuthTable(state);
+    auth = new AuthTable(state);
     settings = ClusterTable.settings(state);
     replicas = ClusterTable.replicas(state);
   }
@@ -102,10 +102,10 @@ final class CommandApplier {
   }
 
   AuthPolicy authPolicy() {
- return auth.policy();
- }
+    return auth.policy();
+  }
 
- Hash128 digestRoot() {
+  Hash128 digestRoot() {
     return digest.root();
   }
 
@@ -119,8 +119,8 @@ final class CommandApplier {
     private boolean digestMarked;
     private int entryVersion;
 
- /** The user of the command that is being executed. */
- private Requester requester = Requester.NONE;
+    /** The user of the command that is being executed. */
+    private Requester requester = Requester.NONE;
 
     EntryContext(Batch batch) {
       this.batch = batch;
@@ -165,14 +165,15 @@ final class CommandApplier {
 
     /**
      * Returns whether a command may be postponed to a later log entry when this entry reaches its
-     * work limit. Membership and settings commands are never postponed, because they are cheap. A put that
-     * may already have been acknowledged is not postponed either, because it must take effect.
+     * work limit. Membership and settings commands are never postponed, because they are cheap. A
+     * put that may already have been acknowledged is not postponed either, because it must take
+     * effect.
      */
     private static boolean isDeferrable(Entry entry, Command command) {
       return switch (command) {
         case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
         case Command.DigestMark _ -> false;
- case Command.ChangeAuth _ -> true;
+        case Command.ChangeAuth _ -> true;
         default -> command.isDataCommand();
       };
     }
@@ -232,12 +233,14 @@ final class CommandApplier {
     // a compile error.
     private Result execute(ProposedCommand proposed, int ordinal) {
       requester = proposed.requester();
- return switch (proposed.command()) { case KvOperation.Put put -> kv.put(put);
+      return switch (proposed.command()) {
+        case KvOperation.Put put -> kv.put(put);
         case KvOperation.Delete delete -> kv.delete(delete);
         case KvOperation.DeleteRange range -> kv.deleteRange(range);
         case KvOperation.Transaction transaction ->
             atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
-        case LeaseOperation.Grant grant -> leases.grant(grant, derivedId(ordinal), requester.user());
+        case LeaseOperation.Grant grant ->
+            leases.grant(grant, derivedId(ordinal), requester.user());
         case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive, requester);
         case LeaseOperation.Revoke revoke -> leases.revoke(revoke, requester);
         case SessionOperation.Open open ->
@@ -265,7 +268,7 @@ final class CommandApplier {
         case Command.SetReplicas(ReplicaSet next) ->
             done(() -> replicas = ClusterTable.setReplicas(next, batch));
         case Command.ChangeAuth change -> auth.change(change, batch);
- case Command.Noop() -> new Result.Done();
+        case Command.Noop() -> new Result.Done();
       };
     }
 

@@ -1,6 +1,5 @@
 package io.quorate.engine;
 
-import io.quorate.proto.v1.AuthPolicy;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
@@ -15,6 +14,7 @@ import io.quorate.digest.DigestMark;
 import io.quorate.document.DocumentQuery;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionQuery;
 import io.quorate.store.AppliedPosition;
@@ -174,7 +174,7 @@ public final class Engine implements AutoCloseable {
         TermHistory.load(store),
         loaded.settings(),
         loaded.replicas(),
- loaded.authPolicy(),
+        loaded.authPolicy(),
         loaded.digestRoot(),
         loaded.changes().first(),
         loaded.changes().next(),
@@ -350,7 +350,7 @@ public final class Engine implements AutoCloseable {
             before.history().with(term, index),
             loaded.settings(),
             loaded.replicas(),
- loaded.authPolicy(),
+            loaded.authPolicy(),
             loaded.digestRoot(),
             loaded.changes().first(),
             loaded.changes().next(),
@@ -575,8 +575,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Creates an on-disk snapshot that contains only cluster metadata and the access control policy, for a witness (a voter that
-   * stores no user data). The snapshot's size does not depend on the amount of user data.
+   * Creates an on-disk snapshot that contains only cluster metadata and the access control policy,
+   * for a witness (a voter that stores no user data). The snapshot's size does not depend on the
+   * amount of user data.
    */
   public Checkpoint checkpointWithoutData(Path directory) {
     flush();

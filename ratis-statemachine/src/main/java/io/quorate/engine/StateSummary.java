@@ -1,10 +1,10 @@
 package io.quorate.engine;
 
-import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.store.Hash128;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ record StateSummary(
     TermHistory history,
     ReplicatedSettings settings,
     @Nullable ReplicaSet replicas,
- AuthPolicy authPolicy,
+    AuthPolicy authPolicy,
     Hash128 digestRoot,
     long firstChange,
     long nextChange,
@@ -41,7 +41,10 @@ record StateSummary(
         position,
         timeMs,
         newHistory,
-        settings, replicas, authPolicy, digestRoot,
+        settings,
+        replicas,
+        authPolicy,
+        digestRoot,
         firstChange,
         nextChange,
         changeBytes,

@@ -1,7 +1,5 @@
 package io.quorate.engine;
 
-import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.command.Requester;
 import io.quorate.change.ChangeHeaders;
 import io.quorate.change.ChangeLogReader;
 import io.quorate.change.ChangeRecord;
@@ -12,6 +10,7 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
+import io.quorate.command.Requester;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.DigestVerification;
 import io.quorate.digest.RangeDigest;
@@ -24,6 +23,7 @@ import io.quorate.kv.RangeScanPage;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ChangeList;
 import io.quorate.proto.v1.CollectionList;

@@ -11,7 +11,7 @@ import io.quorate.store.StateReader;
  * The user-facing identity of a stored record.
  *
  * @param kind one of key, document, index (an index record that refers to a document), collection,
- * lease, session or policy
+ *     lease, session or policy
  * @param collection the collection name for a document's records, otherwise empty
  * @param key the key, or the ID of the document, lease or session
  */

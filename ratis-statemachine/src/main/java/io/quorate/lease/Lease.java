@@ -1,7 +1,7 @@
 package io.quorate.lease;
 
-import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
+import io.quorate.command.Requester;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param owner the user who was granted the lease, or an empty string if it has no owner
  */
 record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, String owner) {
- private static final int FIXED_BYTES = 25;
+  private static final int FIXED_BYTES = 25;
 
- static @Nullable Lease read(StateReader state, long id) {
+  static @Nullable Lease read(StateReader state, long id) {
     Bytes stored = state.get(ColumnFamily.LEASE, Keyspace.leaseHeader(id));
     return stored == null ? null : decode(id, stored);
   }
@@ -33,17 +33,24 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, Str
 
   static Lease decode(long id, Bytes stored) {
     ByteBuffer buffer = ByteBuffer.wrap(stored.array());
-    return new Lease(id, buffer.getLong(), buffer.getLong(), buffer.get() != 0, buffer.getLong(), stored.from(FIXED_BYTES).utf8());
+    return new Lease(
+        id,
+        buffer.getLong(),
+        buffer.getLong(),
+        buffer.get() != 0,
+        buffer.getLong(),
+        stored.from(FIXED_BYTES).utf8());
   }
 
   Bytes encode() {
- Bytes name = Bytes.utf8(owner);
+    Bytes name = Bytes.utf8(owner);
     return Bytes.wrap(
         ByteBuffer.allocate(FIXED_BYTES + name.size())
             .putLong(ttlMs)
             .putLong(expiresMs)
             .put((byte) (ending ? 1 : 0))
-            .putLong(keys).put(name.array())
+            .putLong(keys)
+            .put(name.array())
             .array());
   }
 

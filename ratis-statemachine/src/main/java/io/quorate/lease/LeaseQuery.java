@@ -1,7 +1,7 @@
 package io.quorate.lease;
 
-import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
+import io.quorate.command.Requester;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
@@ -17,14 +17,18 @@ public final class LeaseQuery {
   private LeaseQuery() {}
 
   /** Returns a lease, or empty if it does not exist or the requester may not use it. */
- public static Optional<LeaseInfo> get(StateReader state, long leaseId, Requester requester, long timeMs) {
-    return Optional.ofNullable(Lease.read(state, leaseId, requester)).map(lease -> lease.infoAt(timeMs));
+  public static Optional<LeaseInfo> get(
+      StateReader state, long leaseId, Requester requester, long timeMs) {
+    return Optional.ofNullable(Lease.read(state, leaseId, requester))
+        .map(lease -> lease.infoAt(timeMs));
   }
 
   /**
-   * Returns up to {@code limit} leases in unsigned order of their IDs, starting at ID {@code from}. Skips the leases that the requester may not use.
+   * Returns up to {@code limit} leases in unsigned order of their IDs, starting at ID {@code from}.
+   * Skips the leases that the requester may not use.
    */
-  public static List<LeaseInfo> list(StateReader state, long from, int limit, Requester requester, long timeMs) {
+  public static List<LeaseInfo> list(
+      StateReader state, long from, int limit, Requester requester, long timeMs) {
     var leases = new ArrayList<LeaseInfo>();
     if (limit > 0) {
       state.scan(
@@ -33,9 +37,9 @@ public final class LeaseQuery {
           Keyspace.LEASE_HEADERS.prefixEnd(),
           (key, value) -> {
             Lease lease = Lease.decode(Keyspace.firstNumber(key), value.bytes());
- if (requester.mayUse(lease.owner())) {
- leases.add(lease.infoAt(timeMs));
- }
+            if (requester.mayUse(lease.owner())) {
+              leases.add(lease.infoAt(timeMs));
+            }
             return leases.size() < limit;
           });
     }

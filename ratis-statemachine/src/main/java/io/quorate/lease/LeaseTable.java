@@ -1,10 +1,10 @@
 package io.quorate.lease;
 
-import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
@@ -28,8 +28,8 @@ public final class LeaseTable {
    * Grants a lease whose TTL starts at the entry's cluster time.
    *
    * @param derivedId the lease ID to use if the command does not specify one
- * @param owner the name of the user, or an empty string for a lease without an owner
- */
+   * @param owner the name of the user, or an empty string for a lease without an owner
+   */
   public Result grant(LeaseOperation.Grant grant, long derivedId, String owner) {
     long id = grant.leaseId() == 0 ? derivedId : grant.leaseId();
     if (Lease.read(batch, id) != null) {
@@ -141,8 +141,8 @@ public final class LeaseTable {
   }
 
   /** Returns whether the lease is alive and the requester may attach keys to it. */
- public boolean isUsable(long leaseId, Requester requester) {
- Lease lease = Lease.read(batch, leaseId, requester);
+  public boolean isUsable(long leaseId, Requester requester) {
+    Lease lease = Lease.read(batch, leaseId, requester);
     return lease != null && lease.aliveAt(batch.timeMs());
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.session;
 
-import io.quorate.command.Requester;
 import io.quorate.command.Bytes;
+import io.quorate.command.Requester;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;

@@ -1,12 +1,12 @@
 package io.quorate.session;
 
-import io.quorate.command.Requester;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.OperationResult;
@@ -81,7 +81,8 @@ public final class SessionTable {
   public Optional<AppliedCommand> precheck(
       ProposedCommand proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
-    if (session == null || !session.isUsableBy(proposed.requester(), batch.timeMs())) { return Optional.of(rejected(batch, expired(proposed.sessionId())));
+    if (session == null || !session.isUsableBy(proposed.requester(), batch.timeMs())) {
+      return Optional.of(rejected(batch, expired(proposed.sessionId())));
     }
     touch(session, batch, limits);
     acknowledge(session, proposed.acknowledged(), batch);
@@ -151,7 +152,8 @@ public final class SessionTable {
         session.lastSequence(),
         Math.min(
             limits.maxResults() - session.results(),
-            (limits.maxBytes() - session.bytes) / MAX_PUT_RESULT_BYTES), session.header.owner());
+            (limits.maxBytes() - session.bytes) / MAX_PUT_RESULT_BYTES),
+        session.header.owner());
   }
 
   private static AppliedCommand rejected(Batch batch, Result.Rejected rejection) {
@@ -222,7 +224,8 @@ public final class SessionTable {
       return new Result.Rejected(
           Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
     }
-    var header = new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.client());
+    var header =
+        new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.client());
     batch.putNew(ColumnFamily.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
     batch.putNew(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
@@ -232,7 +235,10 @@ public final class SessionTable {
     return new Result.SessionOpened(sessionId, limits.ttlMs());
   }
 
-  /** Closes a session. Succeeds without any effect if the session is already closed or the requester may not use it. */
+  /**
+   * Closes a session. Succeeds without any effect if the session is already closed or the requester
+   * may not use it.
+   */
   public Result close(SessionOperation.Close close, Requester requester, Batch batch) {
     Session session = find(close.sessionId(), batch);
     if (session != null && session.isUsableBy(requester, batch.timeMs())) {
@@ -259,7 +265,8 @@ public final class SessionTable {
       return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
     }
     Session session = find(resolve.sessionId(), batch);
-    if (session == null || !session.isUsableBy(resolveCommand.requester(), batch.timeMs())) { return expired(resolve.sessionId());
+    if (session == null || !session.isUsableBy(resolveCommand.requester(), batch.timeMs())) {
+      return expired(resolve.sessionId());
     }
     if (resolve.sequence() <= session.acknowledged) {
       return stale(session, resolve.sequence());

@@ -176,7 +176,7 @@ final class Model {
         yield new Result.LeaseDone(revoke.leaseId(), lease.ttlMs, 0, deleted, false);
       }
       case Command.ChangeAuth _ -> throw new UnsupportedOperationException();
- case SessionOperation.Open open -> {
+      case SessionOperation.Open open -> {
         long id = version >= 3 && open.sessionId() != 0 ? open.sessionId() : derived;
         var session = new Session();
         session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;

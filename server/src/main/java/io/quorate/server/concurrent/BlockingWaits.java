@@ -1,5 +1,6 @@
 package io.quorate.server.concurrent;
 
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
@@ -18,22 +19,24 @@ public final class BlockingWaits {
   /**
    * Waits for the future and returns its result.
    *
-   * @param timeoutOutcome the outcome to report if the deadline passes first
+   * @param fallbackOutcome the outcome to report if the deadline passes first or the wait is
+   *     interrupted
    * @param operation the name of the operation, for error messages
    */
   public static <T> T result(
-      CompletableFuture<T> future, Deadline deadline, Outcome timeoutOutcome, String operation) {
+      CompletableFuture<T> future, Deadline deadline, Outcome fallbackOutcome, String operation) {
     try {
       return future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      throw RequestException.timeout(timeoutOutcome, operation + " did not finish in time");
+      throw RequestException.timeout(fallbackOutcome, operation + " did not finish in time");
     } catch (InterruptedException e) {
-      throw interrupted(operation);
+      throw interrupted(operation, fallbackOutcome);
     } catch (ExecutionException e) {
       FatalErrorHandler.current().check(e);
       throw e.getCause() instanceof RequestException failure
           ? failure
-          : RequestException.unavailable(operation + " failed: " + e.getCause());
+          : RequestException.of(
+              ErrorCode.UNAVAILABLE, fallbackOutcome, operation + " failed: " + e.getCause());
     }
   }
 
@@ -49,14 +52,15 @@ public final class BlockingWaits {
       try {
         Thread.sleep(POLL_MS);
       } catch (InterruptedException e) {
-        throw interrupted("waiting");
+        throw interrupted("waiting", Outcome.NOT_APPLIED);
       }
     }
     return true;
   }
 
-  private static RequestException interrupted(String operation) {
+  private static RequestException interrupted(String operation, Outcome outcome) {
     Thread.currentThread().interrupt();
-    return RequestException.unavailable(operation + " was interrupted: the node is stopping");
+    return RequestException.of(
+        ErrorCode.UNAVAILABLE, outcome, operation + " was interrupted: the node is stopping");
   }
 }

@@ -8,6 +8,7 @@ import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.http.HttpServer;
@@ -104,6 +105,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     kvService = service;
     grpc.add(service);
     grpc.add(admin.clusterService(group::clusterApi, errors));
+    grpc.add(new AuthService(group.authApi(), errors));
     grpc.resume();
     http.serve(api, group.clusterApi());
     current = group;

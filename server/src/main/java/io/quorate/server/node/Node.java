@@ -36,6 +36,7 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
@@ -78,6 +79,7 @@ public final class Node implements AutoCloseable {
   private final TransportSecurity security;
   private final NodeProfile profile;
   private final DataDirectory directory;
+  private final AuthPolicyStore policies;
   private final DiscoveryService hello;
   private final NodeService nodes;
   private final NodeChannels channels;
@@ -119,6 +121,7 @@ public final class Node implements AutoCloseable {
       this.directory =
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
+      this.policies = new AuthPolicyStore(directory::authPolicyFile, security.mode().acceptsTls());
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
       BootstrapState bootstrapState = new BootstrapState(profile, directory);
       this.hello = new DiscoveryService(profile, directory, bootstrapState);
@@ -285,6 +288,7 @@ public final class Node implements AutoCloseable {
             security,
             profile,
             directory,
+            policies,
             disk,
             ratis,
             new GroupScopedChannels(channels, () -> directory.enteredGroup().map(this::identity)),

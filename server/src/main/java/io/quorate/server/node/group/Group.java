@@ -5,10 +5,12 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
+import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
 import io.quorate.server.cluster.membership.JoinService;
@@ -21,6 +23,9 @@ import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.ExpiryProposer;
 import io.quorate.server.request.write.NoOpProposer;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.storage.state.AuthPolicyStore;
+import io.quorate.server.transport.peer.GrpcPeerAdminClient;
+import io.quorate.server.transport.peer.GrpcPeerStatusClient;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,6 +40,7 @@ import java.util.Optional;
  */
 public final class Group implements AutoCloseable {
   private static final Duration REGISTRY_INTERVAL = Duration.ofMillis(200);
+  private static final Duration LEADER_AUTH_INTERVAL = Duration.ofMillis(200);
   private static final Duration FULL_DISKS_INTERVAL = Duration.ofMillis(200);
 
   final GroupCoreComponents core;
@@ -90,7 +96,12 @@ public final class Group implements AutoCloseable {
     core.replicator.start();
     cluster.start();
     storage.startFlusher();
-    core.onTick(requests.reader::catchUp);
+    AuthPolicyStore policies = core.node.policies();
+    core.onTick(() -> requests.reader.catchUp(policies::onCaughtUp));
+    if (policies.isCatchingUp()) {
+      core.resources.add(
+          new PeriodicTask("quorate-leader-auth", LEADER_AUTH_INTERVAL, this::pollLeaderAuth));
+    }
     storage.startPurger();
     monitor.start();
     PeriodicTask registryRefresh =
@@ -135,6 +146,31 @@ public final class Group implements AutoCloseable {
             "quorate-full-disks",
             FULL_DISKS_INTERVAL,
             () -> requests.diskFullPolicy.poll(this::clusterStatus)));
+  }
+
+  /** Asks the leader whether it enforces access control, until this node has caught up. Blocks. */
+  private void pollLeaderAuth() {
+    AuthPolicyStore policies = core.node.policies();
+    String leader = core.replicator.leadership().leader();
+    if (policies.isCatchingUp() && !leader.isEmpty() && !core.isLeader()) {
+      new GrpcPeerStatusClient(core.peerConnections)
+          .fetchStatus(leader, Duration.ofSeconds(1))
+          .thenApply(status -> Optional.of(status.getSecurity().getAuthEnforced()))
+          .exceptionally(_ -> Optional.empty())
+          .join()
+          .ifPresent(policies::onLeaderStatus);
+    }
+  }
+
+  /** Returns the API that reads and changes the access control policy. */
+  public AuthApi authApi() {
+    return new AuthAdmin(
+        core.replicator,
+        core.state,
+        requests.reader,
+        requests.writes,
+        new GrpcPeerAdminClient(core.node.members())::changePolicy,
+        core.config.tls().mode());
   }
 
   /** Returns the API that serves client reads and writes. */

@@ -102,6 +102,7 @@ final class GroupCoreComponents {
     String nodeId = node.directory().nodeId();
     this.metrics = resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId));
     this.state = new LocalState(newSingleThreadExecutor("quorate-applied"));
+    state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.node().role() == IntendedRole.WITNESS);
     CheckpointClient client =
         new CheckpointClient(
@@ -211,13 +212,16 @@ final class GroupCoreComponents {
 
   private Engine openState() {
     Engine engine = recovery.get();
-    if (engine.applied().equals(TermIndex.NONE)) {
+    if (engine.applied().equals(TermIndex.NONE) || node.policies().isCatchingUp()) {
       emptyStateListener.run();
     }
     return engine;
   }
 
-  /** Sets the listener that runs whenever the state machine is opened and contains no data. */
+  /**
+   * Sets the listener that runs whenever the state machine is opened and contains no data, or has
+   * not caught up with the leader since it was empty.
+   */
   void onEmptyState(Runnable listener) {
     emptyStateListener = listener;
   }

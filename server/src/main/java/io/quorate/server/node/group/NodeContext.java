@@ -10,6 +10,7 @@ import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.rpc.GroupScopedChannels;
 import java.util.Optional;
@@ -34,6 +35,7 @@ public record NodeContext(
     TransportSecurity security,
     NodeProfile profile,
     DataDirectory directory,
+    AuthPolicyStore policies,
     DiskSpaceMonitor disk,
     RaftServerHost ratis,
     GroupScopedChannels members,

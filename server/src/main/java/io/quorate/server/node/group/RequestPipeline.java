@@ -36,8 +36,8 @@ final class RequestPipeline {
   final SearchIndexes indexes;
   final ReadService reader;
 
+  final WriteService writes;
   private final GroupCoreComponents core;
-  private final WriteService writes;
 
   RequestPipeline(GroupCoreComponents core) {
     this.core = core;

@@ -86,12 +86,13 @@ final class ReadBarrier {
    * with the leader's commit index. Reads are served once an attempt succeeds. Must be called
    * periodically by a single thread. Does not block.
    */
-  void catchUp() {
+  void catchUp(Runnable onCaughtUp) {
     if (readsBlocked && catchingUp.isDone()) {
       catchingUp =
           CompletableFuture.completedFuture(Deadline.after(CATCH_UP_TIMEOUT))
               .thenCompose(this::confirmed)
-              .thenAccept(reached -> readsBlocked = false)
+              .thenRun(onCaughtUp)
+              .thenRun(() -> readsBlocked = false)
               // A failure can be ignored, because the next call starts a new attempt to catch up.
               .exceptionally(failure -> null);
     }

@@ -8,6 +8,7 @@ import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
+import io.quorate.command.Requester;
 import io.quorate.command.TooLargeException;
 import io.quorate.document.NoSuchCollectionException;
 import io.quorate.document.SearchIndex;
@@ -21,6 +22,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -61,12 +63,13 @@ sealed interface ReadQuery {
             request.getMultiGet().getKeysList().stream().map(ReadQuery::key).toList(),
             call.memory());
       }
-      case LEASE_GET -> new SingleLease(request.getLeaseGet().getLeaseId());
+      case LEASE_GET -> new SingleLease(request.getLeaseGet().getLeaseId(), requester(call));
       case LEASE_LIST -> {
         long limit = Integer.toUnsignedLong(request.getLeaseList().getLimit());
         yield new Leases(
             request.getLeaseList().getFrom(),
-            limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES));
+            limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES),
+            requester(call));
       }
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
           new Documents(request, call.deadline());
@@ -82,6 +85,11 @@ sealed interface ReadQuery {
           throw RequestException.invalid(
               "the read request is empty or has a type that this version does not support");
     };
+  }
+
+  private static Requester requester(RequestContext call) {
+    Principal principal = call.caller().principal();
+    return Requester.of(principal.user(), principal.restricted());
   }
 
   static Bytes key(ByteString wire) {
@@ -214,11 +222,11 @@ sealed interface ReadQuery {
   }
 
   /** A query that looks up one lease by its ID. */
-  record SingleLease(long id) implements ReadQuery {
+  record SingleLease(long id, Requester requester) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setLease(
-          view.lease(id)
+          view.lease(id, requester)
               .map(ReadQuery::result)
               .orElseGet(() -> io.quorate.proto.v1.LeaseInfo.newBuilder().setLeaseId(id).build()));
     }
@@ -230,11 +238,11 @@ sealed interface ReadQuery {
   }
 
   /** Lists one page of leases in ID order, along with the ID at which the next page starts. */
-  record Leases(long from, int limit) implements ReadQuery {
+  record Leases(long from, int limit, Requester requester) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       var leases = LeaseListResult.newBuilder();
-      for (LeaseInfo lease : view.leases(from, limit + 1)) {
+      for (LeaseInfo lease : view.leases(from, limit + 1, requester)) {
         if (leases.getLeasesCount() < limit) {
           leases.addLeases(result(lease));
         } else {

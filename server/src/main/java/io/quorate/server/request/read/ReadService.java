@@ -2,6 +2,8 @@ package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexBehindException;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
@@ -164,9 +166,35 @@ public final class ReadService implements ReadApi, AutoCloseable {
   /**
    * Checks whether a node that started with no data has caught up with the leader, and if so,
    * starts serving reads. Must be called periodically by a single thread. Does not block.
+   *
+   * @param onCaughtUp runs when the node has caught up, before it serves reads
    */
-  public void catchUp() {
-    barrier.catchUp();
+  public void catchUp(Runnable onCaughtUp) {
+    barrier.catchUp(onCaughtUp);
+  }
+
+  /** Reads the access control policy, including token hashes. The read is linearizable. */
+  public CompletableFuture<AuthPolicy> authPolicy(RequestContext call) {
+    var options = ReadOptions.newBuilder().setConsistency(Consistency.LINEARIZABLE).build();
+    var read =
+        new ReadOperation<AuthPolicy, AuthPolicy>() {
+          @Override
+          public boolean isLongRunning() {
+            return false;
+          }
+
+          @Override
+          public AuthPolicy read(ReadViewHandle handle) {
+            return handle.view().authPolicy();
+          }
+
+          @Override
+          public AuthPolicy finish(
+              AuthPolicy policy, ReadViewHandle handle, ResponseHeader header) {
+            return policy;
+          }
+        };
+    return failures.guard(() -> serve(options, call, read));
   }
 
   /** Returns the number of database snapshots that are being kept open for paginated scans. */

@@ -18,8 +18,9 @@ import java.util.function.BooleanSupplier;
  * committed. A command qualifies only if it is certain to succeed once the entry is committed.
  *
  * <p>An unconditional put can fail only because of its client session, for example if the session
- * has expired or belongs to another user. The policy therefore predicts the state of the session from the applied data and
- * from all log entries that are not applied yet. Used only by the proposer thread.
+ * has expired or belongs to another user. The policy therefore predicts the state of the session
+ * from the applied data and from all log entries that are not applied yet. Used only by the
+ * proposer thread.
  */
 public final class EarlyAckPolicy {
   /**
@@ -136,7 +137,9 @@ public final class EarlyAckPolicy {
         long last = Math.max(capacity.lastSequence(), current.sequences.getOrDefault(session, 0L));
         eligible.set(
             current.commands,
-            proposed.requester().mayUse(capacity.owner()) && proposed.sequence() > last && commandsInFlight + current.commands < capacity.puts());
+            proposed.requester().mayUse(capacity.owner())
+                && proposed.sequence() > last
+                && commandsInFlight + current.commands < capacity.puts());
       }
       current.add(proposed);
     }

@@ -3,6 +3,9 @@ package io.quorate.server.request.write;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Requester;
+import io.quorate.command.Result;
+import io.quorate.command.ResultCodec;
 import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
@@ -11,11 +14,13 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +34,9 @@ import java.util.function.Supplier;
  * leader, and forwards it otherwise.
  */
 public final class WriteService implements WriteApi {
+  private static final Concern MAJORITY =
+      Concern.newBuilder().setKind(Concern.Kind.MAJORITY).build();
+
   private final Consensus consensus;
   private final Proposer proposer;
   private final WriteConcernWaiter concerns;
@@ -99,9 +107,12 @@ public final class WriteService implements WriteApi {
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(writes.size());
     List<Proposer.Item> batch = new ArrayList<>(writes.size());
     Optional<WriteRejection> currentRejection = rejection.get();
+    Principal principal = call.caller().principal();
+    Requester requester = Requester.of(principal.user(), principal.restricted());
     for (WriteRequest write : writes) {
       try {
-        ProposedCommand proposed = SessionAndLeaseIdGenerator.assignId(validator.decode(write));
+        ProposedCommand proposed =
+            SessionAndLeaseIdGenerator.assignId(validator.decode(write)).by(requester);
         if (currentRejection.isPresent()
             && (!currentRejection.get().growthOnly()
                 || DiskGrowthClassifier.needsSpace(write.getOperation()))) {
@@ -111,11 +122,11 @@ public final class WriteService implements WriteApi {
         Concern concern = concerns.of(write);
         concerns.check(concern);
         Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(call.deadline());
-        var item =
-            new Proposer.Item(proposed, write.getSerializedSize() + 16, deadline, replyExecutor);
+        int bytes = write.getSerializedSize() + 16 + proposed.requester().user().length();
+        var item = new Proposer.Item(proposed, bytes, deadline, replyExecutor);
         item.acceptsTentative =
             write.getAcceptTentative() && WriteConcernWaiter.requiresOnlyLeader(write);
-        if (dependsOnVersion(proposed.command()) && !memberVersionsKnown.get().isDone()) {
+        if (dependsOnVersion(proposed) && !memberVersionsKnown.get().isDone()) {
           NodeThreads.watch(
               memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
         } else {
@@ -131,11 +142,38 @@ public final class WriteService implements WriteApi {
   }
 
   /**
+   * Proposes a change to the access control policy on the leader, and returns its log index once a
+   * majority of the members has stored it, whatever the replication mode. The change is accepted
+   * even if the disks are full, so that a token can always be revoked.
+   */
+  public CompletableFuture<Long> changeAuth(Command.ChangeAuth command, Deadline deadline) {
+    WriteRejection blocked = rejection.get().filter(reason -> !reason.growthOnly()).orElse(null);
+    if (blocked != null) {
+      return CompletableFuture.failedFuture(
+          RequestException.of(blocked.code(), Outcome.NOT_APPLIED, blocked.reason()));
+    }
+    int bytes = command.change().getSerializedSize() + 16;
+    var item = new Proposer.Item(ProposedCommand.of(command), bytes, deadline, AsyncCalls.REPLIES);
+    NodeThreads.watch(memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
+    return item.future.thenCompose(
+        proposal -> {
+          if (proposal.applied().result() instanceof Result.Rejected rejected) {
+            throw RequestException.of(
+                ResultCodec.code(rejected.reason()), Outcome.NOT_APPLIED, rejected.message());
+          }
+          long index = proposal.entryIndex();
+          return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
+        });
+  }
+
+  /**
    * Returns whether the command depends on the members' Quorate versions. Such a command is not
    * proposed until the leader knows which log entry format every member supports.
    */
-  private static boolean dependsOnVersion(Command command) {
-    return command instanceof SessionOperation.Open || command.minEntryVersion() > 1;
+  private static boolean dependsOnVersion(ProposedCommand proposed) {
+    return proposed.command() instanceof SessionOperation.Open
+        || proposed.minEntryVersion() > 1
+        || !proposed.requester().isNone();
   }
 
   /**

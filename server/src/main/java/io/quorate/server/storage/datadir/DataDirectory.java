@@ -533,6 +533,11 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
   }
 
+  /** Returns {@link GroupDirectory#authPolicy}, or empty if the node has not joined a cluster. */
+  public Optional<Path> authPolicyFile() {
+    return enteredGroup().map(group -> groupDirectory(group.groupId()).authPolicy());
+  }
+
   /** Returns the Ratis storage directory, which has one subdirectory per group ID. */
   public Path groups() {
     return root.resolve("groups");

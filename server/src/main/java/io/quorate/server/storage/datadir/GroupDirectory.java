@@ -24,6 +24,11 @@ public record GroupDirectory(Path root) {
     return root.resolve("state");
   }
 
+  /** Returns the file that holds a copy of the latest applied access control policy. */
+  public Path authPolicy() {
+    return root.resolve("auth-policy");
+  }
+
   /**
    * Returns the file that records the log index of the last snapshot installed from another member.
    */

@@ -44,6 +44,7 @@ public final class LocalState implements StateAccess {
   private volatile LongFunction<SearchIndex> indexes = none -> SearchIndex.NONE;
 
   private volatile Consumer<String> haltRecorder = reason -> {};
+  private volatile Consumer<Engine> observer = _ -> {};
 
   /**
    * The time until which {@link #pauseApply} is disabled, so that committed entries are applied
@@ -181,7 +182,19 @@ public final class LocalState implements StateAccess {
     }
   }
 
+  /**
+   * Sets the callback that runs on the apply thread when the engine is opened and after each entry,
+   * before the new position is visible to callers that wait for it.
+   */
+  public void observeWith(Consumer<Engine> callback) {
+    observer = callback;
+  }
+
   public void applied(TermIndex position) {
+    Engine current = engine;
+    if (current != null) {
+      observer.accept(current);
+    }
     boolean laterTerm = position.term() > applied.term();
     applied = position;
     if (laterTerm) {

@@ -9,6 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
@@ -47,6 +48,7 @@ final class ServiceRegistry extends HandlerRegistry {
     this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
+                AuthGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
                 NodeGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())

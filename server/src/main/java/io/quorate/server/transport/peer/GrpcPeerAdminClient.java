@@ -3,6 +3,10 @@ package io.quorate.server.transport.peer;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Channel;
 import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterGrpc.ClusterFutureStub;
 import io.quorate.proto.v1.LeaderChange;
@@ -13,6 +17,7 @@ import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.PeerAdminClient;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -93,6 +98,32 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
     return call(address, deadline, stub -> stub.scrub(sent));
   }
 
+  /** Forwards a change to the access control policy. */
+  public CompletableFuture<ChangePolicyReply> changePolicy(
+      String address, AuthChange change, RequestContext call) {
+    Deadline deadline = call.deadline();
+    // The leader gets less time, so that it can report a change that is applied but lacks a
+    // majority.
+    int timeoutMs = remainingMillis(deadline);
+    var sent =
+        ChangePolicyRequest.newBuilder()
+            .setChange(change)
+            .setTimeoutMs(timeoutMs - timeoutMs / 10)
+            .build();
+    return UnaryCall.future(
+        () ->
+            AuthGrpc.newFutureStub(channels.apply(address))
+                .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
+                .changePolicy(sent),
+        failure -> toException(address, failure));
+  }
+
+  private static RequestException toException(String address, Throwable failure) {
+    return neverConnected(failure)
+        ? RequestException.unavailable(address + " is unreachable")
+        : GrpcErrorMapper.fromStatus(failure);
+  }
+
   private <T> CompletableFuture<T> call(
       String address, Deadline deadline, Function<ClusterFutureStub, ListenableFuture<T>> method) {
     return UnaryCall.future(
@@ -100,10 +131,7 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
             method.apply(
                 ClusterGrpc.newFutureStub(channels.apply(address))
                     .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)),
-        failure ->
-            neverConnected(failure)
-                ? RequestException.unavailable(address + " is unreachable")
-                : GrpcErrorMapper.fromStatus(failure));
+        failure -> toException(address, failure));
   }
 
   /** Returns whether the call failed while connecting, so that the other node never received it. */

@@ -573,7 +573,7 @@ class ReadServiceTest {
     service.blockReads();
     assertEquals(ErrorCode.UNAVAILABLE, Failures.of(get(at(Consistency.EVENTUAL))).getCode());
     group.becomeLeader(5).commitIndex = 11;
-    service.catchUp();
+    service.catchUp(() -> {});
     transport.await(0).respondWithTerm(5);
     await().until(() -> replica.waiting() == 1);
     assertTrue(service.areReadsBlocked());

@@ -50,7 +50,8 @@ class EarlyAckPolicyTest {
 
   @Test
   void noSessionPutIsEligibleInANewTermUntilAnEntryIsApplied() {
-    EarlyAckPolicy policy = new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100, ""));
+    EarlyAckPolicy policy =
+        new EarlyAckPolicy(() -> true, (_, _) -> new SessionCapacity(0, 100, ""));
     assertTrue(policy.beginTerm());
     AtomicBoolean applied = new AtomicBoolean();
     assertTrue(policy.eligibleCommands(put(1, 1), applied::get).isEmpty());
@@ -102,7 +103,10 @@ class EarlyAckPolicyTest {
       assertEquals(
           EnumSet.complementOf(
               EnumSet.of(
-                  Result.Reason.ALREADY_EXISTS, Result.Reason.INVALID, Result.Reason.TOO_LARGE, Result.Reason.REFUSED)),
+                  Result.Reason.ALREADY_EXISTS,
+                  Result.Reason.INVALID,
+                  Result.Reason.TOO_LARGE,
+                  Result.Reason.REFUSED)),
           rejections,
           "seed " + seed);
     }

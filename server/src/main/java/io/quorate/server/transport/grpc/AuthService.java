@@ -1,0 +1,49 @@
+package io.quorate.server.transport.grpc;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.ChangePolicyRequest;
+import io.quorate.proto.v1.GetPolicyRequest;
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.transport.rpc.CallerInterceptor;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
+
+/**
+ * Implements the gRPC {@code Auth} service of auth.proto. Its methods run on the gRPC server's
+ * blocking thread pool.
+ */
+public final class AuthService extends AuthGrpc.AuthImplBase {
+  private final AuthApi api;
+  private final UnaryReplies replies;
+
+  public AuthService(AuthApi api, GrpcErrorMapper errors) {
+    this.api = api;
+    this.replies = new UnaryReplies(errors);
+  }
+
+  @Override
+  public void getPolicy(GetPolicyRequest request, StreamObserver<AuthPolicy> reply) {
+    replies.send(reply, () -> api.policy(requestContext(request.getTimeoutMs())));
+  }
+
+  @Override
+  public void changePolicy(ChangePolicyRequest request, StreamObserver<ChangePolicyReply> reply) {
+    replies.send(
+        reply, () -> api.change(request.getChange(), requestContext(request.getTimeoutMs())));
+  }
+
+  private static RequestContext requestContext(int timeoutMs) {
+    Caller caller = CallerInterceptor.caller();
+    if (caller.credentials() instanceof Credentials.Delegated) {
+      caller =
+          new Caller(Caller.Origin.NODE, caller.name(), caller.credentials(), caller.principal());
+    }
+    return new RequestContext(Deadline.ofRequest(timeoutMs), caller);
+  }
+}
