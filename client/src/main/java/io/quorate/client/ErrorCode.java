@@ -58,7 +58,10 @@ public enum ErrorCode {
   INTERNAL,
   /** The node belongs to a different cluster than the client or its consistency token. */
   WRONG_CLUSTER,
-  /** The request has no credentials, or they are unknown, expired or revoked. */
+  /**
+   * The request has no credentials, or they are unknown, expired or revoked, or the TLS handshake
+   * failed.
+   */
   UNAUTHENTICATED,
   /** The caller lacks a permission that the request needs. */
   PERMISSION_DENIED,

@@ -85,6 +85,7 @@ final class FakeCluster implements AutoCloseable {
   private static final ByteString GROUP = ByteString.copyFromUtf8("group");
 
   final FakeGroup group = new FakeGroup();
+  final FakeAuth auth = new FakeAuth();
   private final List<FakeNode> nodes = new ArrayList<>();
   private final List<FakeNode> removed = new CopyOnWriteArrayList<>();
   private final List<String> advertised = new CopyOnWriteArrayList<>();

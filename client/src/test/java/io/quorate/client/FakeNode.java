@@ -1,13 +1,19 @@
 package io.quorate.client;
 
-import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.FakeCluster.Reaction;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MembershipReply;
@@ -30,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /** One node of a {@link FakeCluster}, backed by a real gRPC server on a free loopback port. */
@@ -49,6 +56,8 @@ final class FakeNode {
   private volatile int readWeight = 1;
   private volatile @Nullable Error rejection;
   private volatile int largestFrame;
+  private volatile @Nullable SslContext tls;
+  private final List<String> callers = new CopyOnWriteArrayList<>();
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
 
   FakeNode(FakeCluster cluster, String name, boolean voter, String host) {
@@ -105,7 +114,10 @@ final class FakeNode {
           NettyServerBuilder.forAddress(new InetSocketAddress(host, requestedPort))
               .executor(executor)
               .permitKeepAliveTime(5, TimeUnit.SECONDS)
+              .sslContext(tls)
               .intercept(cluster.group)
+              .intercept(new CallerRecorder())
+              .addService(cluster.auth)
               .addService(new KvService())
               .addService(new ClusterService())
               .build()
@@ -156,6 +168,34 @@ final class FakeNode {
 
   void restart() {
     var unused = start(port);
+  }
+
+  /** Restarts the node with a TLS context. */
+  void restart(SslContext context) {
+    kill();
+    tls = context;
+    restart();
+  }
+
+  /** Returns the authorization header, or else the certificate's subject, of each gRPC call. */
+  List<String> callers() {
+    return List.copyOf(callers);
+  }
+
+  private final class CallerRecorder implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      var caller = headers.get(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER));
+      var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+      try {
+        callers.add(
+            caller != null ? caller : session == null ? "" : session.getPeerPrincipal().getName());
+      } catch (SSLPeerUnverifiedException noCertificate) {
+        callers.add("");
+      }
+      return next.startCall(call, headers);
+    }
   }
 
   /** Closes all streams but keeps the server running. */
@@ -224,7 +264,10 @@ final class FakeNode {
   }
 
   private static boolean isPing(Request request) {
-    return request.getRead().getGet().getKey().equals(ByteString.copyFromUtf8("ping"));
+    var read = request.getRead();
+    return read.hasMultiGet()
+        && read.getMultiGet().getKeysCount() == 0
+        && read.getOptions().getConsistency() == Consistency.EVENTUAL;
   }
 
   private void handle(Request request, StreamObserver<ServerFrame> stream) {

@@ -195,10 +195,14 @@ final class CallDispatcher implements Connection.Events {
     var connection = node == null ? null : node.connection;
     if (connection == null) {
       var wrongCluster = members.wrongClusterError();
-      if (wrongCluster == null) {
-        park(call, retries.delayWithoutNode(call), true);
-      } else {
+      var refusal = members.refusal(call.started);
+      if (wrongCluster != null) {
         finish(call, CallFailure.rejected(call, wrongCluster, false));
+      } else if (refusal != null) {
+        members.downReasons().forEach(call::addHistory);
+        finish(call, CallFailure.rejected(call, refusal, false));
+      } else {
+        park(call, retries.delayWithoutNode(call), true);
       }
       return;
     }
@@ -403,7 +407,12 @@ final class CallDispatcher implements Connection.Events {
     if (!error.getLeader().isEmpty()) {
       members.applyLeaderHint(error.getLeader());
     }
-    if (!RetryPolicy.shouldRetry(call, error.getCode())) {
+    if (error.getCode() == ErrorCode.UNAUTHENTICATED
+        && attempt.connection.mayHaveOlderCredentials(call.started)) {
+      // A stream keeps the token with which it was opened. A new one uses the current files.
+      attempt.connection.close(ErrorMapper.text(error));
+      retryLater(call);
+    } else if (!RetryPolicy.shouldRetry(call, error.getCode())) {
       finish(call, CallFailure.rejected(call, error, replicated));
     } else if (error.getCode() == ErrorCode.OVERLOADED) {
       if (replicated && call.session != null) {

@@ -7,8 +7,12 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.client.TlsOptions;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.tls.BearerToken;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +24,9 @@ public final class ChannelSecurity {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The text in the GOAWAY frame with which a node refuses a plaintext connection. */
+  private static final String TLS_REQUIRED = "this port requires TLS";
 
   private final @Nullable ClientTls tls;
   private final @Nullable ReloadingValue<BearerToken> token;
@@ -64,6 +71,27 @@ public final class ChannelSecurity {
     if (token != null) {
       token.refresh();
     }
+  }
+
+  /**
+   * Returns an UNAUTHENTICATED error if a connection attempt failed because one side rejected the
+   * other's TLS configuration. Returns null for any other failure.
+   */
+  @Nullable Error handshakeError(Status status) {
+    var problem = tls == null ? explainPlaintext(status) : tls.explain(status.getCause());
+    return problem == null
+        ? null
+        : Error.newBuilder()
+            .setCode(ErrorCode.UNAUTHENTICATED)
+            .setOutcome(Outcome.NOT_APPLIED)
+            .setMessage(problem)
+            .build();
+  }
+
+  private static @Nullable String explainPlaintext(Status status) {
+    return String.valueOf(status.getDescription()).contains(TLS_REQUIRED)
+        ? "the node requires TLS; set the cacert option to the certificate of the cluster's CA"
+        : null;
   }
 
   NettyChannelBuilder configure(NettyChannelBuilder channel) {

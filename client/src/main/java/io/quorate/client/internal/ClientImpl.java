@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import io.grpc.ManagedChannel;
 import io.quorate.client.Admin;
-import io.quorate.client.Bytes;
 import io.quorate.client.ClientSettings;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.Consistency;
@@ -35,8 +34,6 @@ public final class ClientImpl implements QuorateClient {
    * in time expires on the server.
    */
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(250);
-
-  private static final Bytes PROBE_KEY = Bytes.utf8("ready");
 
   private final @Nullable OperationRecorder log;
   private final ClientContext context;
@@ -102,11 +99,12 @@ public final class ClientImpl implements QuorateClient {
 
   @Override
   public void awaitReady(Duration timeout) {
+    // The read names no key, so it needs no permission.
     var unused =
         kv().withConsistency(Consistency.LINEARIZABLE)
             .withReadPreference(ReadPreference.PRIMARY)
             .withTimeout(timeout)
-            .get(PROBE_KEY);
+            .multiGet(List.of());
   }
 
   @Override

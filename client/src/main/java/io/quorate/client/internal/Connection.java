@@ -68,6 +68,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private final ClientEventLoop loop;
   private final Events events;
   private final ClusterIdentityInterceptor identity;
+  private final ChannelSecurity security;
+  private final long openedNanos = System.nanoTime();
   private final ManagedChannel channel;
   private final InFlightCallCounter unaryCallsInFlight = new InFlightCallCounter();
   private final Channel unaryChannel;
@@ -104,6 +106,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     this.loop = loop;
     this.events = events;
     identity = channels.identity;
+    security = channels.security;
     channel = channels.open(node.address(), connectTimeoutMs);
     unaryChannel = ClientInterceptors.intercept(channel, unaryCallsInFlight);
     stream = channel.newCall(KvGrpc.getStreamMethod(), CallOptions.DEFAULT);
@@ -126,6 +129,14 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   /** Returns the channel for unary calls, which do not use the stream. */
   Channel channel() {
     return unaryChannel;
+  }
+
+  /**
+   * Returns whether the client's certificate or token may have been replaced between the opening of
+   * this connection and the given {@link System#nanoTime}.
+   */
+  boolean mayHaveOlderCredentials(long nanos) {
+    return security.usesTls() && openedNanos - nanos < 0;
   }
 
   boolean isUp() {
@@ -308,10 +319,18 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   public void onClose(Status status, Metadata trailers) {
     loop.run(
         () -> {
-          if (!closed) {
-            node.rejection = ErrorMapper.error(trailers);
+          if (closed) {
+            return;
           }
-          close(ErrorMapper.text(node.address(), status, trailers));
+          var error = ErrorMapper.error(trailers);
+          if (error == null && !established) {
+            error = security.handshakeError(status);
+          }
+          node.onClosed(error, openedNanos);
+          close(
+              error == null
+                  ? ErrorMapper.text(node.address(), status, trailers)
+                  : ErrorMapper.text(error));
         });
   }
 

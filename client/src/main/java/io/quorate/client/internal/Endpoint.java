@@ -73,6 +73,15 @@ final class Endpoint {
    */
   @Nullable Error rejection;
 
+  /** The number of consecutive connections that ended because TLS or authentication failed. */
+  int refusals;
+
+  /** The {@link System#nanoTime} at which the last of those connections was opened. */
+  long refusedNanos;
+
+  /** The last refusal that was logged, so that it is not repeated for every attempt. */
+  String loggedRefusal = "";
+
   /**
    * Whether a response from the node is overdue. The client pings such a node and routes requests
    * elsewhere until the node responds.
@@ -87,6 +96,20 @@ final class Endpoint {
   /** Returns whether the node at this address belongs to a different cluster. */
   boolean isWrongCluster() {
     return rejection != null && rejection.getCode() == ErrorCode.WRONG_CLUSTER;
+  }
+
+  /** Returns whether the last connection ended because TLS or authentication failed. */
+  boolean isRefused() {
+    return rejection != null
+        && (rejection.getCode() == ErrorCode.UNAUTHENTICATED
+            || rejection.getCode() == ErrorCode.PERMISSION_DENIED);
+  }
+
+  /** Records the error, if any, that ended a connection that was opened at {@code openedNanos}. */
+  void onClosed(@Nullable Error error, long openedNanos) {
+    rejection = error;
+    refusals = isRefused() ? refusals + 1 : 0;
+    refusedNanos = openedNanos;
   }
 
   String address() {

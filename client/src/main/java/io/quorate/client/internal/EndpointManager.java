@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.retry.Backoff;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -57,6 +58,12 @@ final class EndpointManager {
    * error from another node.
    */
   private static final long RESTART_GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /**
+   * How many consecutive connections to an endpoint must fail TLS or authentication before calls
+   * fail. The retries cover a node that has not applied a new token yet.
+   */
+  private static final int MAX_REFUSALS = 3;
 
   private final ClientEventLoop loop;
   private final ChannelFactory channels;
@@ -228,6 +235,8 @@ final class EndpointManager {
     closeOlderEpochs(connection.epoch());
     connection.node().suspect = false;
     connection.node().timeouts = 0;
+    connection.node().refusals = 0;
+    connection.node().loggedRefusal = "";
     connection.node().connectStartNanos = 0;
     findSubstitutes();
     if (topology.nodes().isEmpty() || connection.node().member) {
@@ -268,12 +277,20 @@ final class EndpointManager {
       return;
     }
     var anyHealthy = nodes.values().stream().anyMatch(Endpoint::isHealthy);
+    if (anyHealthy && node.refusals >= MAX_REFUSALS && !reason.equals(node.loggedRefusal)) {
+      // Calls succeed through the other nodes, so no exception reports this problem.
+      node.loggedRefusal = reason;
+      log.warn("cannot use node {}: {}", node, reason);
+    }
     var reachedElsewhere = !node.id.isEmpty() && connected(node.id) != null;
     var delay =
         (reachedElsewhere
                 ? redundantAddressBackoff
                 : node.suspect && anyHealthy ? ejectionBackoff : reconnectBackoff)
             .delay(node.failures);
+    if (node.rejection != null && node.rejection.getCode() == ErrorCode.OVERLOADED) {
+      delay += TimeUnit.MILLISECONDS.toNanos(node.rejection.getRetryAfterMs());
+    }
     node.suspect = false;
     node.failures++;
     var unused = loop.schedule(() -> connect(node), delay);
@@ -453,12 +470,26 @@ final class EndpointManager {
    * Returns the error from a node that is reachable but not serving yet, or null if there is none.
    */
   @Nullable Error rejection() {
+    // If any node accepts the client, another node's refusal is not why a call failed.
+    var accepted = nodes.values().stream().anyMatch(Endpoint::isUp);
     return nodes.values().stream()
-        .filter(node -> !node.isUp())
+        .filter(node -> !node.isUp() && !(accepted && node.isRefused()))
         .map(node -> node.rejection)
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
+  }
+
+  /**
+   * Returns the TLS or authentication error with which every endpoint keeps failing, or null if a
+   * retry might still succeed. Each endpoint must have been tried after {@code sinceNanos}, because
+   * the client's files may have been replaced before then.
+   */
+  @Nullable Error refusal(long sinceNanos) {
+    var allRefused =
+        nodes.values().stream()
+            .allMatch(node -> node.refusals >= MAX_REFUSALS && node.refusedNanos - sinceNanos >= 0);
+    return allRefused ? rejection() : null;
   }
 
   /**

@@ -28,6 +28,10 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private final CallOptions revokeOptions;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile Lease lease;
+
+  /** Why the last renewal failed, as a suffix for an error message. Empty if it succeeded. */
+  private String lastError = "";
+
   private volatile @Nullable Future<?> renewal;
   private volatile @Nullable Future<?> expiryCheck;
 
@@ -78,7 +82,8 @@ final class LeaseRenewer implements LeaseKeepAlive {
       scheduleExpiryCheck(remainingNanos);
       return;
     }
-    var message = "lease %d was not renewed in time and may have expired".formatted(lease.id());
+    var message =
+        "lease %d was not renewed in time and may have expired%s".formatted(lease.id(), lastError);
     var failure = ErrorDetails.of(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
     context.loop.runCallback(() -> ended.completeExceptionally(ErrorMapper.exception(failure)));
   }
@@ -105,6 +110,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
 
   private void onRenewal(@Nullable Lease renewedLease, @Nullable Throwable failure) {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
+    lastError = cause == null ? "" : ": " + cause.getMessage();
     if (context.calls.isClosed()) {
       context.loop.runCallback(this::close);
     } else if (cause instanceof NotFoundException notFound) {

@@ -1,13 +1,14 @@
 package io.quorate.client.internal;
 
-import com.google.protobuf.ByteString;
 import io.quorate.client.ConsistencyToken;
 import io.quorate.client.EpochChangedException;
+import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.WriteLostException;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import java.util.ArrayList;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * WriteLostException} and has no effect. Confined to the event loop.
  */
 final class LostWriteCheck {
-  private static final ByteString PROBE_KEY = ByteString.copyFromUtf8("?");
   private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final CallDispatcher calls;
@@ -137,8 +137,9 @@ final class LostWriteCheck {
             .setConsistency(Consistency.AT_LEAST)
             .setToken(ProtoEncoder.token(write))
             .build();
+    // The read names no key, so it needs no permission.
     var read =
-        ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(PROBE_KEY)).setOptions(options);
+        ReadRequest.newBuilder().setMultiGet(MultiGet.getDefaultInstance()).setOptions(options);
     var unused =
         calls
             .submit(
@@ -162,7 +163,9 @@ final class LostWriteCheck {
       token.forget(write, identity.epoch());
       calls.sessions().forget();
       calls.fail(firstPending.get(), lost);
-    } else if (cause != null && isPermanent(cause) && token.isTentative(write)) {
+    } else if (cause != null
+        && isPermanent(cause)
+        && (token.isTentative(write) || isDenial(cause))) {
       // It is still unknown whether the last write survived the failover. Fail the waiting calls;
       // the next call will repeat the verification.
       waiting.forEach(call -> calls.fail(call, ClientContext.withCallerStack(cause)));
@@ -178,6 +181,10 @@ final class LostWriteCheck {
       return;
     }
     waiting.forEach(calls::attempt);
+  }
+
+  private static boolean isDenial(Throwable cause) {
+    return cause instanceof UnauthenticatedException || cause instanceof PermissionDeniedException;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.quorate.client.Outcome;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateTimeoutException;
+import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnavailableException;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -42,8 +43,10 @@ record PromotionRequestSender(
         try {
           return decode(
               send(iterator.next(), request.build(), connectTimeout, remaining(deadline)));
-        } catch (UnavailableException | QuorateTimeoutException failure) {
-          if (failure instanceof UnavailableException) {
+        } catch (UnavailableException
+            | UnauthenticatedException
+            | QuorateTimeoutException failure) {
+          if (!(failure instanceof QuorateTimeoutException)) {
             // Stop trying an unavailable node. A node that timed out stays in the list, because it
             // may only be slow.
             iterator.remove();

@@ -21,6 +21,7 @@ final class ReloadingValue<T> {
   private final List<Path> files;
   private final Supplier<T> loader;
   private volatile T value;
+  private volatile boolean invalid;
 
   /** The contents at the last attempt. Modification times would miss symbolic link swaps. */
   private byte[][] contents;
@@ -42,12 +43,18 @@ final class ReloadingValue<T> {
     return value;
   }
 
+  /** Makes the next {@link #refresh} load the value even if no file has changed. */
+  void invalidate() {
+    invalid = true;
+  }
+
   /** Loads the value again if a file has changed. Blocks on file I/O. */
   synchronized void refresh() {
     var current = read(files);
-    if (Arrays.deepEquals(current, contents)) {
+    if (!invalid && Arrays.deepEquals(current, contents)) {
       return;
     }
+    invalid = false;
     contents = current;
     try {
       value = loader.get();

@@ -1,8 +1,7 @@
 package io.quorate.client.internal;
 
-import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteRequest;
@@ -11,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 /** Builds the protobuf request for each attempt of a client call. */
 final class RequestEncoder {
   private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final ByteString PING_KEY = ByteString.copyFromUtf8("ping");
 
   /**
    * The maximum size of a request. It is below gRPC's 4 MiB message limit, because an oversized
@@ -95,7 +93,7 @@ final class RequestEncoder {
         .setRead(
             ReadRequest.newBuilder()
                 .setOptions(ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL))
-                .setGet(Get.newBuilder().setKey(PING_KEY)))
+                .setMultiGet(MultiGet.getDefaultInstance()))
         .build();
   }
 }

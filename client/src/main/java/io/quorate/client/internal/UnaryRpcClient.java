@@ -16,7 +16,9 @@ import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.retry.Backoff;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -111,12 +113,13 @@ final class UnaryRpcClient {
         var retry = idempotent ? isRetryable(error) : hadNoEffect(error);
         // Do not retry if the deadline is too close. The client knows that the request has had no
         // effect so far, but the outcome would be unknown if the retry timed out.
-        var delay = BACKOFF.delay(count) + (idempotent ? 0 : MIN_RETRY_TIME_NANOS);
+        var backoff = BACKOFF.delay(count) + retryAfter(error).map(Duration::toNanos).orElse(0L);
+        var delay = backoff + (idempotent ? 0 : MIN_RETRY_TIME_NANOS);
         remaining = scope.deadline() - System.nanoTime();
         if (!retry || remaining <= delay || Thread.currentThread().isInterrupted()) {
           throw exception(failed, error, idempotent, connection.node().name, last, attempts);
         }
-        LockSupport.parkNanos(BACKOFF.delay(count));
+        LockSupport.parkNanos(backoff);
       }
     }
   }
@@ -167,6 +170,10 @@ final class UnaryRpcClient {
       }
       return callOnce(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
+      // On an established TLS connection, an alert does not prove that the request had no effect.
+      if (idempotent || !context.channels.security.usesTls()) {
+        throwIfHandshakeFailed(address, failed);
+      }
       var text =
           address + ": " + ErrorMapper.text(address, failed.getStatus(), failed.getTrailers());
       throw exception(
@@ -185,10 +192,21 @@ final class UnaryRpcClient {
    * Blocks until the channel is connected. A paused process fails this check, because it cannot
    * complete the HTTP/2 handshake.
    */
-  private static void awaitReady(ManagedChannel channel, String address, long nanos) {
+  private void awaitReady(ManagedChannel channel, String address, long nanos) {
     var deadline = System.nanoTime() + nanos;
     for (var state = channel.getState(true); state != READY; state = channel.getState(true)) {
       if (state != IDLE && state != CONNECTING) {
+        try {
+          // gRPC reveals why a connection failed only by failing a call, so make a harmless one.
+          var unused =
+              callOnce(
+                  channel,
+                  AuthGrpc.getWhoAmIMethod(),
+                  WhoAmIRequest.getDefaultInstance(),
+                  deadline - System.nanoTime());
+        } catch (StatusRuntimeException failed) {
+          throwIfHandshakeFailed(address, failed);
+        }
         throw notSent(ErrorCode.UNAVAILABLE, address, "connection failed");
       }
       var changed = new CountDownLatch(1);
@@ -201,6 +219,13 @@ final class UnaryRpcClient {
         Thread.currentThread().interrupt();
         throw notSent(ErrorCode.CANCELLED, address, "interrupted before the request was sent");
       }
+    }
+  }
+
+  private void throwIfHandshakeFailed(String address, StatusRuntimeException failed) {
+    var error = context.channels.security.handshakeError(failed.getStatus());
+    if (error != null) {
+      throw notSent(ErrorCode.UNAUTHENTICATED, address, error.getMessage());
     }
   }
 
@@ -249,6 +274,14 @@ final class UnaryRpcClient {
     return ClientCalls.blockingUnaryCall(channel, method, options, request);
   }
 
+  private static Optional<Duration> retryAfter(@Nullable Error error) {
+    return error == null
+            || error.getCode() != io.quorate.proto.v1.ErrorCode.OVERLOADED
+            || error.getRetryAfterMs() <= 0
+        ? Optional.empty()
+        : Optional.of(Duration.ofMillis(error.getRetryAfterMs()));
+  }
+
   private static boolean isRetryable(@Nullable Error error) {
     return error == null
         || switch (error.getCode()) {
@@ -289,7 +322,7 @@ final class UnaryRpcClient {
             outcome,
             message,
             isRetryable(error),
-            Optional.empty(),
+            retryAfter(error),
             Optional.of(error == null || error.getNode().isEmpty() ? node : error.getNode()),
             attempts,
             Optional.empty(),

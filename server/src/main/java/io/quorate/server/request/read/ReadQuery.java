@@ -163,7 +163,8 @@ sealed interface ReadQuery {
 
     @Override
     public boolean isLongRunning() {
-      return true;
+      // Clients ping with a read of no keys, which must not wait behind slow reads.
+      return !keys.isEmpty();
     }
   }
 
