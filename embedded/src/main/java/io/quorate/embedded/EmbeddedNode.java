@@ -51,7 +51,8 @@ public final class EmbeddedNode implements AutoCloseable {
 
   /**
    * {@return a client of this node's cluster} The client also discovers and uses the other members,
-   * and is closed with this node.
+   * and is closed with this node. With TLS, it presents this node's certificate, so it is an
+   * administrator.
    */
   public QuorateClient client() {
     return client;

@@ -6,6 +6,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.Node;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.status.NodeState;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -79,14 +80,52 @@ public final class EmbeddedNodeBuilder {
   /**
    * Sets the address on which the node listens. By default, the node uses free ports on 127.0.0.1.
    *
-   * @param host the host name or IP address; an address other than loopback also requires the
-   *     {@code insecure} setting
+   * @param host the host name or IP address; an address other than loopback also requires {@link
+   *     #tls} or the {@code insecure} setting
    * @param port the port for clients and other nodes, 1 to 65,533; Raft and HTTP use the next two
    *     ports
    * @return this builder
    */
   public EmbeddedNodeBuilder listen(String host, int port) {
     return set(HOST, host).set("listen.base_port", Integer.toString(port));
+  }
+
+  /**
+   * Makes the node require TLS on all its ports, and trust the self-signed certificate that ends
+   * its own chain. All nodes can share one self-signed certificate. See {@link #tls(Path, Path,
+   * Path)}.
+   *
+   * @param certificate a PEM file with the node's certificate chain
+   * @param key a PEM file with the certificate's unencrypted key
+   * @return this builder
+   */
+  public EmbeddedNodeBuilder tls(Path certificate, Path key) {
+    return set("tls.cert_path", certificate.toString()).set("tls.key_path", key.toString());
+  }
+
+  /**
+   * Makes the node require TLS on all its ports. The files are checked when the node starts, and
+   * reloaded when they change. {@link EmbeddedNode#client} connects with the node's certificate.
+   *
+   * @param certificate a PEM file with the node's certificate chain; the certificate must name the
+   *     node's host, which is 127.0.0.1 by default, and allow serverAuth and clientAuth
+   * @param key a PEM file with the certificate's unencrypted key
+   * @param ca a PEM file with the CAs that issue the certificates of nodes and clients
+   * @return this builder
+   */
+  public EmbeddedNodeBuilder tls(Path certificate, Path key, Path ca) {
+    return tls(certificate, key).set("tls.ca_path", ca.toString());
+  }
+
+  /**
+   * Makes the node authenticate and authorize every request, which requires {@link #tls}. {@link
+   * EmbeddedNode#client} is an administrator, and can create users with {@link
+   * io.quorate.client.Admin#auth}.
+   *
+   * @return this builder
+   */
+  public EmbeddedNodeBuilder requireAuth() {
+    return set("auth.required", "true");
   }
 
   /**
@@ -184,7 +223,10 @@ public final class EmbeddedNodeBuilder {
     String name = config.node().name();
     QuorateClient client =
         resources.add(
-            QuorateClient.builder().endpoints(config.grpcAddress()).clientName(name).build());
+            NodeClients.builder(config, node.security())
+                .endpoints(config.grpcAddress())
+                .clientName(name)
+                .build());
     node.listen();
     // The first gRPC call in a JVM is slow, so make it while the node is still starting.
     CompletableFuture<?> warmUpCall =
@@ -237,7 +279,10 @@ public final class EmbeddedNodeBuilder {
       putDefault(effective, "membership.bootstrap_delay", "0s");
     }
     if (joinAddress != null) {
-      effective.put(MEMBERS, fetchNodeName(joinAddress) + "=" + joinAddress);
+      // Asking the member for its name needs the TLS settings, so load them with a placeholder.
+      effective.put(MEMBERS, "unnamed-member=" + joinAddress);
+      String name = fetchNodeName(joinAddress, NodeConfig.load(null, Map.of(), effective));
+      effective.put(MEMBERS, name + "=" + joinAddress);
     }
     NodeConfig config = NodeConfig.load(null, Map.of(), effective);
     if (effective.containsKey(MEMBERS) || effective.containsKey(ROLE)) {
@@ -257,8 +302,9 @@ public final class EmbeddedNodeBuilder {
     }
   }
 
-  private static String fetchNodeName(String address) {
-    try (QuorateClient client = QuorateClient.builder().endpoints(address).build()) {
+  private static String fetchNodeName(String address, NodeConfig config) {
+    try (QuorateClient client =
+        NodeClients.builder(config, TransportSecurity.load(config)).endpoints(address).build()) {
       return client.admin().localStatus(address).name();
     }
   }

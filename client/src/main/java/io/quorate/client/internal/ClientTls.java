@@ -100,7 +100,7 @@ final class ClientTls {
             Instant.now().isAfter(expires)
                 ? "it expired at " + expires + ", so renew the file in the tls-cert option"
                 : "set the tls-cert option to a certificate that allows clientAuth and comes from a"
-                      + " CA in the node's tls.ca_path");
+                    + " CA in the node's tls.ca_path");
   }
 
   private static Loaded load(TlsOptions options, boolean nodeNeedsJdk) {

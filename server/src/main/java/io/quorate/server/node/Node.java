@@ -168,6 +168,10 @@ public final class Node implements AutoCloseable {
     }
   }
 
+  public TransportSecurity security() {
+    return security;
+  }
+
   private static TransportSecurity loadCertificates(NodeConfig config) {
     try {
       return TransportSecurity.load(config);
