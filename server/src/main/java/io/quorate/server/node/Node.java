@@ -31,6 +31,7 @@ import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
@@ -45,6 +46,7 @@ import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.peer.NodeService;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.peer.SnapshotService;
+import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.GroupScopedChannels;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
@@ -82,6 +84,7 @@ public final class Node implements AutoCloseable {
   private final AuthPolicyStore policies;
   private final DiscoveryService hello;
   private final NodeService nodes;
+  private final PeerVerifier peers;
   private final NodeChannels channels;
   private final GrpcHelloClient helloClient;
   private final GroupManager groups = new GroupManager();
@@ -125,10 +128,12 @@ public final class Node implements AutoCloseable {
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
       BootstrapState bootstrapState = new BootstrapState(profile, directory);
       this.hello = new DiscoveryService(profile, directory, bootstrapState);
-      this.channels = resources.add(new NodeChannels());
+      this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.serving = new NodeServingState(profile, directory, bootstrap);
+      this.serving = new NodeServingState(profile, directory, bootstrap, security.dialFailures());
+      this.peers =
+          new PeerVerifier(security, new KnownMembers(profile, directory, serving), _ -> {});
       Path dataDir = config.node().dataDir();
       this.disk = resources.add(new DiskSpaceMonitor(dataDir, diskConfig(config), Node::logSpace));
       this.checkpoints =
@@ -152,7 +157,7 @@ public final class Node implements AutoCloseable {
               errors,
               serving::notServingMessage,
               security);
-      grpc.add(nodes);
+      grpc.add(nodes.verifiedBy(peers, errors));
       grpc.add(resources.add(new SnapshotService(checkpoints)));
       this.http =
           new HttpServer(
@@ -254,7 +259,7 @@ public final class Node implements AutoCloseable {
     RaftServerHost ratis =
         resources.add(
             new RaftServerHost(
-                directory.nodeId(), RaftSettingsFactory.config(config, directory.groups())));
+                directory.nodeId(), RaftSettingsFactory.config(config, directory.groups()), peers));
     // Delete the temporary files that remain if the process was killed during a JIT warm-up.
     DurableFiles.deleteTree(directory.warmUpDirectory());
     StateMachineRecovery.recoverLog(directory, bootstrap.run());

@@ -11,6 +11,7 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.security.DialFailures;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.http.NodeHealth;
 import java.io.IOException;
@@ -35,6 +36,7 @@ final class NodeServingState implements NodeHealth {
 
   private final NodeProfile profile;
   private final DataDirectory directory;
+  private final DialFailures dialFailures;
   private volatile Supplier<Optional<Group>> group = Optional::empty;
   private volatile Supplier<@Nullable String> startupObstacle;
   private volatile boolean stopping;
@@ -42,10 +44,12 @@ final class NodeServingState implements NodeHealth {
   /** The reason why this node has permanently stopped serving, or null if it has not. */
   private volatile @Nullable String retiredReason;
 
-  NodeServingState(NodeProfile profile, DataDirectory directory, Bootstrap bootstrap)
+  NodeServingState(
+      NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, DialFailures dialFailures)
       throws IOException {
     this.profile = profile;
     this.directory = directory;
+    this.dialFailures = dialFailures;
     this.startupObstacle = bootstrap::reason;
     this.retiredReason = directory.haltReason().orElse(null);
   }
@@ -117,10 +121,20 @@ final class NodeServingState implements NodeHealth {
    * the cluster.
    */
   String waitingFor() {
-    return Stream.of(retiredReason, startupObstacle.get())
-        .filter(cause -> cause != null && !cause.isEmpty())
-        .findFirst()
-        .orElse("starting");
+    return withDialFailures(
+        Stream.of(retiredReason, startupObstacle.get())
+            .filter(cause -> cause != null && !cause.isEmpty())
+            .findFirst()
+            .orElse("starting"));
+  }
+
+  /** Appends the TLS errors that keep this node from reaching others, unless it has retired. */
+  private String withDialFailures(String reason) {
+    return dialFailures
+        .describe()
+        .filter(_ -> retiredReason == null)
+        .map(failures -> reason + "; " + failures)
+        .orElse(reason);
   }
 
   String notServingMessage() {
@@ -140,7 +154,9 @@ final class NodeServingState implements NodeHealth {
 
   @Override
   public Optional<String> notReadyReason() {
-    return member().map(Group::notReadyReason).orElseGet(() -> Optional.of(waitingFor()));
+    return member()
+        .map(group -> group.notReadyReason().map(this::withDialFailures))
+        .orElseGet(() -> Optional.of(waitingFor()));
   }
 
   @Override

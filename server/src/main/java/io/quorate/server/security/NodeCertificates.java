@@ -22,7 +22,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 public final class NodeCertificates {
   /** The key exchange name that makes the JDK require only the digitalSignature key usage. */
-  private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
+  static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
   private final CertifiedKey server;
   private final CertifiedKey peer;

@@ -45,6 +45,8 @@ public final class TransportSecurity {
 
   private final @Nullable NodeConfig config;
   private final List<Runnable> pollListeners = new CopyOnWriteArrayList<>();
+  private final TrustedConnections connections = new TrustedConnections();
+  private final DialFailures dialFailures = new DialFailures();
   private volatile @Nullable NodeCertificates certificates;
   private volatile String reloadError = "";
 
@@ -64,7 +66,7 @@ public final class TransportSecurity {
    */
   public static TransportSecurity load(NodeConfig config) {
     if (!config.tls().mode().acceptsTls()) {
-      return DISABLED;
+      return new TransportSecurity(null, null);
     }
     NodeCertificates loaded = NodeCertificates.load(config);
     if (loaded.admitsAnyServerAsNode()) {
@@ -83,6 +85,15 @@ public final class TransportSecurity {
   /** Returns the certificates for new connections. TLS must not be disabled. */
   public NodeCertificates certificates() {
     return Objects.requireNonNull(certificates, "TLS is disabled");
+  }
+
+  /** Returns the record of this node's calls to other nodes that failed because of TLS. */
+  public DialFailures dialFailures() {
+    return dialFailures;
+  }
+
+  TrustedConnections connections() {
+    return connections;
   }
 
   /**
@@ -117,6 +128,7 @@ public final class TransportSecurity {
         reloadError = error;
       }
     }
+    connections.closeUntrusted();
     pollListeners.forEach(Runnable::run);
   }
 

@@ -27,6 +27,12 @@ final class ProcessProbe {
    */
   private static final int MAX_ATTEMPTS = 40;
 
+  /**
+   * The first byte of the HTTP/2 connection preface. A port that accepts TLS is silent until it has
+   * received a byte. In every TLS mode, it responds to this one without logging a refusal.
+   */
+  private static final int FIRST_BYTE = 'P';
+
   private ProcessProbe() {}
 
   /**
@@ -59,6 +65,7 @@ final class ProcessProbe {
         socket.connect(address, TIMEOUT_MS);
         connected = true;
         socket.setSoTimeout(TIMEOUT_MS);
+        socket.getOutputStream().write(FIRST_BYTE);
         if (socket.getInputStream().read() >= 0) {
           return ProbeResult.ALIVE;
         }

@@ -19,6 +19,7 @@ import io.quorate.server.cluster.settings.SettingsPublisher;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.ExpiryProposer;
 import io.quorate.server.request.write.NoOpProposer;
@@ -29,6 +30,7 @@ import io.quorate.server.transport.peer.GrpcPeerStatusClient;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 
 /**
@@ -193,6 +195,11 @@ public final class Group implements AutoCloseable {
 
   public ClusterApi clusterApi() {
     return cluster.api;
+  }
+
+  /** Returns the names and current addresses of the nodes that this group knows. Never blocks. */
+  public Collection<PeerAddress> knownPeers() {
+    return core.registry.peers().values();
   }
 
   /** Returns the dispatcher for requests from the other members of the group. */

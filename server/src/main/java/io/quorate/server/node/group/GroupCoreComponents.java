@@ -141,7 +141,7 @@ final class GroupCoreComponents {
         resources.add(
             new PeerConnectionManager(
                 replicator,
-                Dialer.plaintext(),
+                Dialer.of(node.security()),
                 ticker,
                 config.replication().reconnectDelay(),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));

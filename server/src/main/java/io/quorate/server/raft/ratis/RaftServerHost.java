@@ -11,6 +11,7 @@ import io.quorate.server.raft.ratis.workaround.FastEventLoopShutdown;
 import io.quorate.server.raft.ratis.workaround.FastLogWriterShutdown;
 import io.quorate.server.raft.ratis.workaround.RaftRecipientInterceptor;
 import io.quorate.server.raft.ratis.workaround.TcpUserTimeout;
+import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,13 +86,19 @@ public final class RaftServerHost implements AutoCloseable {
       BooleanSupplier canAppendInline,
       List<ServerInterceptor> interceptors) {}
 
+  /** Creates a server that does not use TLS, without opening its port. */
+  public RaftServerHost(String self, RaftSettings settings) throws IOException {
+    this(self, settings, PeerVerifier.plaintext());
+  }
+
   /**
    * Creates the server without opening its port.
    *
    * @param self this node's peer ID, which is the same in all groups
    * @param settings the settings for the port; each group supplies its own remaining settings
+   * @param peers the verifier of incoming calls, whose TLS state also applies to outgoing calls
    */
-  public RaftServerHost(String self, RaftSettings settings) throws IOException {
+  public RaftServerHost(String self, RaftSettings settings, PeerVerifier peers) throws IOException {
     AppendReplyExecutor.install();
     TcpUserTimeout.install(settings.requestTimeout());
     Parameters parameters = new Parameters();
@@ -102,8 +109,10 @@ public final class RaftServerHost implements AutoCloseable {
         (builder, types) ->
             builder
                 .intercept(incoming)
+                .intercept(new RaftAuthInterceptor(peers))
                 .protocolNegotiator(
-                    new RatisConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
+                    new RatisConnectionLimiter(
+                        FileDescriptorBudget.ofThisProcess(), peers.security()))
                 // Use keepalives to close connections from peers that have disappeared and from
                 // unrelated clients.
                 .keepAliveTime(1, TimeUnit.MINUTES)
@@ -118,7 +127,8 @@ public final class RaftServerHost implements AutoCloseable {
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     FastEventLoopShutdown.install(server);
-    this.connections = new PeerConnections(server, settings.compress());
+    this.connections =
+        new PeerConnections(server, settings.compress(), new RatisTls(peers.security())::channelTo);
   }
 
   private static ThreadGroup threadGroup(FatalErrorHandler handler) {

@@ -161,6 +161,13 @@ public final class CheckpointServer implements AutoCloseable {
     return witness ? WITNESS_ID_PREFIX + nodeId : nodeId;
   }
 
+  /** Returns the node ID within the result of {@link #readerId}. */
+  public static String nodeIdOf(String readerId) {
+    return readerId.startsWith(WITNESS_ID_PREFIX)
+        ? readerId.substring(WITNESS_ID_PREFIX.length())
+        : readerId;
+  }
+
   public static boolean isForWitness(String id) {
     return id.startsWith(WITNESS_ID_PREFIX);
   }

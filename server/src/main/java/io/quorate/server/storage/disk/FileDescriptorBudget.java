@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reserves file descriptors for writing the Raft vote, the log and the state. When few descriptors
- * are left, a new connection evicts the oldest connection on any port that has not sent data yet.
- * If there is none, the new connection is closed. Thread-safe.
+ * are left, a new connection evicts the oldest connection on any port that has not sent data or
+ * completed its TLS handshake yet. If there is none, the new connection is closed. Thread-safe.
  */
 public final class FileDescriptorBudget {
   private static final Logger LOG = LoggerFactory.getLogger(FileDescriptorBudget.class);
@@ -151,7 +151,7 @@ public final class FileDescriptorBudget {
   }
 
   /**
-   * Stops treating a connection as idle, because it has sent data or has closed. Only idle
+   * Stops treating a connection as idle, because it is established or has closed. Only idle
    * connections are evicted to free file descriptors.
    */
   public synchronized void onActiveOrClosed(Runnable close) {

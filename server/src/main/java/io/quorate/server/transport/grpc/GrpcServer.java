@@ -92,7 +92,8 @@ public final class GrpcServer {
     this.groupHeader = new GroupIdentityInterceptor(errors);
     this.server =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
-            .protocolNegotiator(new ConnectionLimiter(FileDescriptorBudget.ofThisProcess()))
+            .protocolNegotiator(
+                new ConnectionLimiter(FileDescriptorBudget.ofThisProcess(), security))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             // The interceptor that is added last sees a call first.

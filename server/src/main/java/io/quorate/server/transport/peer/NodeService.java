@@ -1,5 +1,7 @@
 package io.quorate.server.transport.peer;
 
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -23,6 +25,8 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -63,6 +67,11 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     this.checkpoints = checkpoints;
     this.dispatchers = dispatchers;
     this.promotions = promotions;
+  }
+
+  /** Returns this service behind the check of node certificates, which every call must pass. */
+  public BindableService verifiedBy(PeerVerifier verifier, GrpcErrorMapper errors) {
+    return () -> ServerInterceptors.intercept(this, new PeerAuthInterceptor(verifier, errors));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.quorate.server.security.TransportSecurity;
 
 /**
  * Creates a gRPC channel to an address ({@code host:port}). The channel connects on its first call.
@@ -24,7 +25,13 @@ public interface Dialer {
 
   /** Returns a dialer whose channels do not use TLS. */
   static Dialer plaintext() {
-    return address -> configure(NettyChannelBuilder.forTarget(address).usePlaintext()).build();
+    return of(TransportSecurity.DISABLED);
+  }
+
+  /** Returns a dialer whose channels use a node's TLS mode and its current peer certificate. */
+  static Dialer of(TransportSecurity security) {
+    var tls = new GrpcTls(security);
+    return address -> configure(tls.channelTo(address)).build();
   }
 
   /**

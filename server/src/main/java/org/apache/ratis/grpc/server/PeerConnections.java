@@ -7,7 +7,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -20,8 +23,12 @@ import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.util.NettyUtils;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
@@ -44,8 +51,11 @@ public final class PeerConnections {
    *
    * @param server a server that has no groups yet
    * @param compress whether to compress log entries; heartbeats are never compressed
+   * @param channels returns a channel builder with the transport security for an address
    */
-  public PeerConnections(RaftServer server, boolean compress) {
+  public PeerConnections(
+      RaftServer server, boolean compress, Function<String, NettyChannelBuilder> channels) {
+    int window = GrpcConfigKeys.flowControlWindow(server.getProperties(), _ -> {}).getSizeInt();
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
     PrivateFieldAccessor.<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
         connections,
@@ -53,13 +63,54 @@ public final class PeerConnections {
         "createProxy",
         dial ->
             peer -> {
-              GrpcServerProtocolClient client = dial.apply(withCurrentAddress(peer));
+              RaftPeer current = withCurrentAddress(peer);
+              GrpcServerProtocolClient client = dial.apply(current);
+              replaceChannels(
+                  client, channels.apply(current.getAddress()).flowControlWindow(window));
               clients.add(client);
               return configure(
                   client,
                   compress,
                   bytesSent.computeIfAbsent(peer.getId().toString(), _ -> new LongAdder()));
             });
+  }
+
+  /**
+   * Replaces the plaintext channels that Ratis has created, before they connect. Ratis has no hook
+   * for its channel builder, so the settings that it applies are repeated here.
+   */
+  private static void replaceChannels(
+      GrpcServerProtocolClient client, NettyChannelBuilder builder) {
+    if (read(client, "pool") != null) {
+      throw new IllegalStateException("Ratis' stub pool is not supported, because it bypasses TLS");
+    }
+    builder.proxyDetector(_ -> null).disableRetry();
+    if (read(client, "eventLoopGroup") instanceof EventLoopGroup group) {
+      builder.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
+    }
+    ManagedChannel channel = replaceChannel(client, "channel", builder);
+    set(client, "asyncStub", RaftServerProtocolServiceGrpc.newStub(channel));
+    set(client, "blockingStub", RaftServerProtocolServiceGrpc.newBlockingStub(channel));
+    if (read(client, "hbChannel") != null) {
+      ManagedChannel heartbeats = replaceChannel(client, "hbChannel", builder);
+      set(client, "hbAsyncStub", RaftServerProtocolServiceGrpc.newStub(heartbeats));
+    }
+  }
+
+  private static ManagedChannel replaceChannel(
+      GrpcServerProtocolClient client, String field, NettyChannelBuilder builder) {
+    ManagedChannel channel = builder.build();
+    ((ManagedChannel) PrivateFieldAccessor.of(client, field)).shutdownNow();
+    set(client, field, channel);
+    return channel;
+  }
+
+  private static @Nullable Object read(GrpcServerProtocolClient client, String field) {
+    return PrivateFieldAccessor.read(client, GrpcServerProtocolClient.class, field);
+  }
+
+  private static void set(GrpcServerProtocolClient client, String field, Object value) {
+    PrivateFieldAccessor.replace(client, GrpcServerProtocolClient.class, field, _ -> value);
   }
 
   /**
@@ -144,7 +195,7 @@ public final class PeerConnections {
   public void closeAll() {
     for (GrpcServerProtocolClient client : clients) {
       Stream.of("channel", "hbChannel")
-          .map(field -> PrivateFieldAccessor.read(client, GrpcServerProtocolClient.class, field))
+          .map(field -> read(client, field))
           .flatMap(Stream::ofNullable)
           .forEach(channel -> ((ManagedChannel) channel).shutdownNow());
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,7 +27,9 @@ class ConnectionLimiterTest {
   private final Server server =
       NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
           .protocolNegotiator(
-              new ConnectionLimiter(new FileDescriptorBudget(() -> 100, open::get, nanos::get)))
+              new ConnectionLimiter(
+                  new FileDescriptorBudget(() -> 100, open::get, nanos::get),
+                  TransportSecurity.DISABLED))
           .build();
 
   @BeforeEach

@@ -164,7 +164,8 @@ public final class RaftRecipientInterceptor implements ServerInterceptor {
     }
   }
 
-  private static RaftRpcRequestProto header(Object message) {
+  /** Returns the header of a request between Raft servers, which names both sides. */
+  public static RaftRpcRequestProto header(Object message) {
     return switch (message) {
       case AppendEntriesRequestProto append -> append.getServerRequest();
       case RequestVoteRequestProto vote -> vote.getServerRequest();
