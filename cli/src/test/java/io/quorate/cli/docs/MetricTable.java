@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -97,6 +98,7 @@ public final class MetricTable {
       metrics.heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
       metrics.cursors(() -> 0);
+      metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
       metrics.snapshots(() -> 0, () -> 0, () -> 0);
       metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));

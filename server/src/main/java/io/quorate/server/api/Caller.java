@@ -1,5 +1,7 @@
 package io.quorate.server.api;
 
+import io.quorate.proto.internal.v1.DelegatedCaller;
+
 /**
  * Identifies the sender of a request.
  *
@@ -35,6 +37,23 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
    */
   public boolean isNode() {
     return origin == Origin.NODE;
+  }
+
+  /** Returns the address of the original client, also if another node forwarded the request. */
+  public String clientAddress() {
+    return credentials instanceof Credentials.Delegated(DelegatedCaller client)
+        ? client.getAddress()
+        : name;
+  }
+
+  /** Returns the verified identity in the form in which it is forwarded to another node. */
+  public DelegatedCaller delegate() {
+    return DelegatedCaller.newBuilder()
+        .setUser(principal.user())
+        .setTokenId(principal.tokenId())
+        .setNode(principal.node())
+        .setAddress(clientAddress())
+        .build();
   }
 
   /** Returns this caller with its verified identity. */

@@ -11,4 +11,20 @@ package io.quorate.server.api;
 public record Principal(String user, String tokenId, String node, boolean restricted) {
   /** A caller that has not been identified, and that no access control restricts. */
   public static final Principal NONE = new Principal("", "", "", false);
+
+  /** Returns the user's name, {@code node:NAME} for a node, or an empty string. */
+  public String name() {
+    return node.isEmpty() ? user : "node:" + node;
+  }
+
+  /** Returns how the caller authenticated: certificate, token, node or none. */
+  public String method() {
+    if (!node.isEmpty()) {
+      return "node";
+    }
+    if (user.isEmpty()) {
+      return "none";
+    }
+    return tokenId.isEmpty() ? "certificate" : "token";
+  }
 }

@@ -44,6 +44,7 @@ final class EnvironmentSettings {
     Stream.of(
             CompatibilityAliases.names(),
             ObsoleteSettings.REASONS.keySet(),
+            List.of(ObsoleteSettings.HTTP_TOKEN),
             RenamedSettings.CURRENT_NAMES.keySet())
         .flatMap(Collection::stream)
         .forEach(name -> names.put(Setting.environmentName(name), name));

@@ -25,7 +25,6 @@ public record NodeConfig(
     String cluster,
     Node node,
     Listen listen,
-    Http http,
     String advertiseHost,
     List<InitialMember> members,
     Preset preset,
@@ -59,13 +58,6 @@ public record NodeConfig(
   public record Node(String name, Path dataDir, IntendedRole role, String region) {}
 
   public record Listen(String host, int grpcPort, int raftPort, int httpPort) {}
-
-  /**
-   * The settings of the HTTP API.
-   *
-   * @param token the bearer token required for modifying requests, or an empty string for none
-   */
-  public record Http(String token) {}
 
   /**
    * The replication mode, and the thresholds by which the health of replicas is reported.
@@ -304,7 +296,6 @@ public record NodeConfig(
             settings.get(SettingCatalog.LISTEN_GRPC_PORT),
             settings.get(SettingCatalog.LISTEN_RAFT_PORT),
             settings.get(SettingCatalog.LISTEN_HTTP_PORT)),
-        new Http(settings.get(SettingCatalog.HTTP_TOKEN)),
         settings.get(SettingCatalog.ADVERTISE_HOST),
         settings.get(SettingCatalog.MEMBERS),
         settings.get(SettingCatalog.PRESET),

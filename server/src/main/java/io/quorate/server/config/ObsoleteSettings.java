@@ -11,6 +11,9 @@ import java.util.Map;
 final class ObsoleteSettings {
   private static final String SET_BY_PRESET = "the preset determines this value";
 
+  /** A removed setting that is an error, because ignoring it would leave the port unprotected. */
+  static final String HTTP_TOKEN = "http.token";
+
   /** Maps each obsolete key to the reason why it no longer has an effect. */
   static final Map<String, String> REASONS =
       Map.ofEntries(
@@ -36,6 +39,12 @@ final class ObsoleteSettings {
           entry("transfer.memory_bytes", "checkpoint transfers share 16 MiB of memory"));
 
   private ObsoleteSettings() {}
+
+  static String httpTokenError(SettingSource source) {
+    return ("%s (%s) has been replaced by users and roles; remove it, enable TLS and access control"
+            + " (`quorate auth enable`), and create a token with `quorate token create`")
+        .formatted(HTTP_TOKEN, source);
+  }
 
   static String warning(String key, SettingSource source) {
     return "%s (%s) has no effect since 0.2.0 and may be removed: %s"

@@ -98,14 +98,6 @@ final class SettingCatalog {
       port("raft", 1, "The port for Raft traffic between nodes.");
   static final Setting<Integer> LISTEN_HTTP_PORT =
       port("http", 2, "The port of the HTTP API for keys, health checks, metrics and status.");
-  static final Setting<String> HTTP_TOKEN =
-      constant(
-          "http.token",
-          SettingTypes.SECRET,
-          "",
-          "The token that modifying HTTP requests must send as `Authorization: Bearer TOKEN`. If"
-              + " empty, such requests are allowed only if the port is local to this machine or"
-              + " insecure is true.");
   static final Setting<String> ADVERTISE_HOST =
       byRole(
           "advertise_host",

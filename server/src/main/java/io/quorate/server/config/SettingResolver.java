@@ -143,7 +143,9 @@ final class SettingResolver {
     for (Map<String, RawSettingValue> layer : layers()) {
       layer.forEach(
           (name, given) -> {
-            if (ObsoleteSettings.REASONS.containsKey(name)) {
+            if (name.equals(ObsoleteSettings.HTTP_TOKEN)) {
+              problems.add(ObsoleteSettings.httpTokenError(given.source()));
+            } else if (ObsoleteSettings.REASONS.containsKey(name)) {
               warnings.add(ObsoleteSettings.warning(name, given.source()));
             } else if (!keys.contains(name)) {
               problems.add(
@@ -176,11 +178,7 @@ final class SettingResolver {
     } catch (IllegalArgumentException | ArithmeticException e) {
       problems.add(
           "%s: expected %s, found \"%s\" (%s)"
-              .formatted(
-                  key.name(),
-                  key.type().expected(),
-                  key.equals(SettingCatalog.HTTP_TOKEN) ? "(hidden)" : given.text(),
-                  given.source()));
+              .formatted(key.name(), key.type().expected(), given.text(), given.source()));
     }
   }
 

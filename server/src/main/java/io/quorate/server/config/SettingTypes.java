@@ -24,13 +24,6 @@ final class SettingTypes {
               "a host name of letters, digits, '-' and '.', or an IP address, without port",
               HostNames::isValidHost);
 
-  /** The type of settings that hold a secret. The value is never printed. */
-  static final SettingType<String> SECRET =
-      new SettingType<>("", Function.identity(), (String text) -> text.isEmpty() ? "" : "(hidden)")
-          .where(
-              "16 to 512 letters, digits or symbols, without spaces",
-              text -> text.isEmpty() || text.matches("[!-~]{16,512}"));
-
   /**
    * The type of settings that hold a single line of text. An empty string means that the setting is
    * unset.

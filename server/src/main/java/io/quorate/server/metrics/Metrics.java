@@ -396,6 +396,25 @@ public final class Metrics implements AutoCloseable {
     gauge(name, description, value, DoubleSupplier::getAsDouble);
   }
 
+  /**
+   * Registers the counters of access control.
+   *
+   * @param denials the numbers of rejected requests, by reason
+   */
+  public void accessControl(Map<String, LongSupplier> denials, LongSupplier auditRecordsDropped) {
+    denials.forEach(
+        (reason, count) ->
+            FunctionCounter.builder(
+                    "quorate.auth.denials", retain(count), it -> (double) it.getAsLong())
+                .tag("reason", reason)
+                .description("Requests rejected for their credentials, permissions or user limits")
+                .register(registry));
+    counter(
+        "quorate.audit.dropped",
+        "Audit records lost because the audit log could not be written",
+        auditRecordsDropped);
+  }
+
   private void counter(String name, String description, LongSupplier value) {
     FunctionCounter.builder(name, retain(value), it -> (double) it.getAsLong())
         .description(description)

@@ -8,6 +8,7 @@ import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
@@ -101,13 +102,15 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     Group group = groups.open(context, spec);
     nodes.enableJoins(group.joinService());
     KvApi api = group.metered(kvDecorator.apply(group.kv()));
-    KvService service = new KvService(api.writes(), api.reads(), group.topology(), errors);
+    var overGrpc = new AuthorizedKv(context.authorizer(), api, true);
+    var overHttp = new AuthorizedKv(context.authorizer(), api, false);
+    KvService service = new KvService(overGrpc, overGrpc, group.topology(), errors);
     kvService = service;
     grpc.add(service);
     grpc.add(admin.clusterService(group::clusterApi, errors));
-    grpc.add(new AuthService(group.authApi(), errors));
+    grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();
-    http.serve(api, group.clusterApi());
+    http.serve(new KvApi(overHttp, overHttp), group.clusterApi());
     current = group;
   }
 

@@ -31,6 +31,9 @@ import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.security.AuditFile;
+import io.quorate.server.security.AuditLog;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
@@ -55,6 +58,7 @@ import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -79,6 +83,7 @@ public final class Node implements AutoCloseable {
   private final CloseableStack resources = new CloseableStack();
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final TransportSecurity security;
+  private final Authorizer authorizer;
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final AuthPolicyStore policies;
@@ -132,8 +137,13 @@ public final class Node implements AutoCloseable {
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
       this.serving = new NodeServingState(profile, directory, bootstrap, security.dialFailures());
+      AuditLog audit = resources.add(new AuditFile(config.audit(), profile.name())).log();
+      this.authorizer =
+          new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
+      resources.add(authorizer.startRevocationChecks(policies));
       this.peers =
-          new PeerVerifier(security, new KnownMembers(profile, directory, serving), _ -> {});
+          new PeerVerifier(
+              security, new KnownMembers(profile, directory, serving), authorizer::deniedPeer);
       Path dataDir = config.node().dataDir();
       this.disk = resources.add(new DiskSpaceMonitor(dataDir, diskConfig(config), Node::logSpace));
       this.checkpoints =
@@ -156,12 +166,13 @@ public final class Node implements AutoCloseable {
               config.limits().messageBytes(),
               errors,
               serving::notServingMessage,
-              security);
+              security,
+              authorizer);
       grpc.add(nodes.verifiedBy(peers, errors));
       grpc.add(resources.add(new SnapshotService(checkpoints)));
       this.http =
           new HttpServer(
-              HttpConfig.of(config, security),
+              HttpConfig.of(config, security, authorizer),
               errors,
               serving::notServingMessage,
               serving,
@@ -295,6 +306,7 @@ public final class Node implements AutoCloseable {
         new NodeContext(
             config,
             security,
+            authorizer,
             profile,
             directory,
             policies,

@@ -83,8 +83,10 @@ public final class Group implements AutoCloseable {
         status -> {
           status.addAllSettingWarnings(settingWarnings.current());
           node.backups().get().ifPresent(status::setBackup);
+          status.getSecurityBuilder().setAuthEnforced(node.authorizer().isEnforced());
         });
     core.metrics.backups(node.backups());
+    core.metrics.accessControl(node.authorizer().denials(), node.authorizer().audit()::dropped);
     // Add the peer request dispatcher last, so that it is closed before the components that handle
     // its requests.
     resources.add(core.dispatcher);

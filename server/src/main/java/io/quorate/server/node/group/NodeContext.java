@@ -7,6 +7,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
@@ -33,6 +34,7 @@ import java.util.function.Supplier;
 public record NodeContext(
     NodeConfig config,
     TransportSecurity security,
+    Authorizer authorizer,
     NodeProfile profile,
     DataDirectory directory,
     AuthPolicyStore policies,

@@ -21,6 +21,7 @@ import io.quorate.server.request.write.WriteRejection;
 import io.quorate.server.request.write.WriteReplyBuilder;
 import io.quorate.server.request.write.WriteService;
 import io.quorate.server.request.write.WriteValidator;
+import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.store.CorruptStateException;
@@ -75,7 +76,7 @@ final class RequestPipeline {
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
-    core.dispatcher.onForwardedWrites(writes);
+    core.dispatcher.onForwardedWrites(new AuthorizedKv(core.node.authorizer(), api(), false));
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (_, frame) ->

@@ -1,5 +1,6 @@
 package io.quorate.server.request.write;
 
+import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
@@ -94,6 +95,7 @@ public final class WriteForwarder implements WriteApi {
     }
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(requests.size());
     List<ForwardedWrite> batch = new ArrayList<>(requests.size());
+    DelegatedCaller caller = call.caller().delegate();
     for (WriteRequest request : requests) {
       int size = request.getSerializedSize();
       boolean tooMany = writes.incrementAndGet() > MAX_WRITES;
@@ -107,7 +109,7 @@ public final class WriteForwarder implements WriteApi {
                         + (tooMany ? MAX_WRITES + " writes" : (MAX_BYTES >> 20) + " MiB"))));
       } else {
         Deadline deadline = Deadline.ofRequest(request.getTimeoutMs()).orEarlier(call.deadline());
-        ForwardedWrite write = new ForwardedWrite(request, deadline, replyExecutor);
+        ForwardedWrite write = new ForwardedWrite(request, caller, deadline, replyExecutor);
         batch.add(write);
         replies.add(
             write
@@ -211,6 +213,7 @@ public final class WriteForwarder implements WriteApi {
         sent.add(write);
         last = last.orLater(write.deadline);
         long remainingMs = Math.max(1, write.deadline.remaining().toMillis());
+        forward.addCallers(write.caller);
         forward.addWrites(
             write.request.toBuilder().setTimeoutMs((int) Math.min(remainingMs, Integer.MAX_VALUE)));
       }
@@ -317,6 +320,7 @@ public final class WriteForwarder implements WriteApi {
   /** A write that is being forwarded to the leader. */
   static final class ForwardedWrite {
     final WriteRequest request;
+    final DelegatedCaller caller;
     final Deadline deadline;
     final Deadline retryDeadline;
     final Executor replyExecutor;
@@ -328,8 +332,10 @@ public final class WriteForwarder implements WriteApi {
     /** Whether the write may have been sent to the leader. Set before it is sent. */
     volatile boolean sent;
 
-    ForwardedWrite(WriteRequest request, Deadline deadline, Executor replyExecutor) {
+    ForwardedWrite(
+        WriteRequest request, DelegatedCaller caller, Deadline deadline, Executor replyExecutor) {
       this.request = request;
+      this.caller = caller;
       this.deadline = deadline;
       this.replyExecutor = replyExecutor;
       this.retryDeadline = deadline.orEarlier(Deadline.after(RETRY_TIMEOUT));

@@ -6,13 +6,15 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.GetPolicyRequest;
+import io.quorate.proto.v1.WhoAmIReply;
+import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.server.api.AuthApi;
-import io.quorate.server.api.Caller;
-import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements the gRPC {@code Auth} service of auth.proto. Its methods run on the gRPC server's
@@ -20,11 +22,20 @@ import io.quorate.server.transport.rpc.GrpcErrorMapper;
  */
 public final class AuthService extends AuthGrpc.AuthImplBase {
   private final AuthApi api;
+  private final Authorizer authorizer;
   private final UnaryReplies replies;
 
-  public AuthService(AuthApi api, GrpcErrorMapper errors) {
+  public AuthService(AuthApi api, Authorizer authorizer, GrpcErrorMapper errors) {
     this.api = api;
+    this.authorizer = authorizer;
     this.replies = new UnaryReplies(errors);
+  }
+
+  @Override
+  public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIReply> reply) {
+    replies.send(
+        reply,
+        () -> CompletableFuture.completedFuture(authorizer.whoAmI(CallerInterceptor.caller())));
   }
 
   @Override
@@ -39,11 +50,6 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   private static RequestContext requestContext(int timeoutMs) {
-    Caller caller = CallerInterceptor.caller();
-    if (caller.credentials() instanceof Credentials.Delegated) {
-      caller =
-          new Caller(Caller.Origin.NODE, caller.name(), caller.credentials(), caller.principal());
-    }
-    return new RequestContext(Deadline.ofRequest(timeoutMs), caller);
+    return new RequestContext(Deadline.ofRequest(timeoutMs), CallerInterceptor.caller());
   }
 }

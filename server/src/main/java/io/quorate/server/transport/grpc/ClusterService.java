@@ -251,11 +251,24 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     return requestContext(timeoutMs, false, "");
   }
 
+  /**
+   * Creates the context of a call. The request's fields grant nothing: {@code forwarded} only
+   * prevents further forwarding, and {@code requestedBy} only names a caller that has not been
+   * identified.
+   */
   private static RequestContext requestContext(
       int timeoutMs, boolean forwarded, String requestedBy) {
-    String name = requestedBy.isEmpty() ? CallerInterceptor.caller().name() : requestedBy;
+    Caller caller = CallerInterceptor.caller();
+    String name = caller.principal().name();
+    if (name.isEmpty()) {
+      name = requestedBy.isEmpty() ? caller.clientAddress() : requestedBy;
+    }
     return new RequestContext(
         Deadline.ofRequest(timeoutMs),
-        new Caller(forwarded ? Caller.Origin.NODE : Caller.Origin.CLIENT, name));
+        new Caller(
+            forwarded ? Caller.Origin.NODE : caller.origin(),
+            name,
+            caller.credentials(),
+            caller.principal()));
   }
 }

@@ -12,6 +12,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import io.quorate.server.transport.rpc.CallerInterceptor;
@@ -72,7 +73,8 @@ public final class GrpcServer {
         messageBytes,
         errors,
         () -> "this node is starting",
-        TransportSecurity.DISABLED);
+        TransportSecurity.DISABLED,
+        Authorizer.DISABLED);
   }
 
   /**
@@ -85,7 +87,8 @@ public final class GrpcServer {
       int messageBytes,
       GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
-      TransportSecurity security) {
+      TransportSecurity security,
+      Authorizer authorizer) {
     this.host = host;
     this.port = port;
     this.registry = new ServiceRegistry(errors, unavailableReason);
@@ -98,6 +101,7 @@ public final class GrpcServer {
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
+            .intercept(new AuthorizationInterceptor(authorizer, errors))
             .intercept(new CallerInterceptor(security))
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())

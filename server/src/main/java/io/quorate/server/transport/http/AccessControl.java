@@ -1,31 +1,34 @@
 package io.quorate.server.transport.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
 import java.net.InetAddress;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The access policy of the HTTP server. Requests that modify state require the bearer token, if one
- * is configured. Browsers may send such requests only from pages that this server has served.
+ * The access policy of the HTTP server. Besides passing its route's rule, a request must not be one
+ * that another site has made a browser send. A browser presents its client certificate to this
+ * server on behalf of any page, so these checks apply with and without access control.
  *
- * @param token the bearer token; empty if none is configured
  * @param local whether the port is reachable only from this machine
- * @param insecure whether remote clients may modify state when no token is configured
+ * @param insecure whether remote clients may modify state without credentials while access control
+ *     is off
  * @param host the host name that this node advertises
  */
-public record AccessControl(String token, boolean local, boolean insecure, String host) {
+public record AccessControl(Authorizer authorizer, boolean local, boolean insecure, String host) {
   /**
-   * Checks that a request is allowed.
+   * Checks that a request is allowed, and returns the caller with its verified identity.
    *
-   * @throws HttpException with status 401 or 403 if the request must be rejected
+   * @throws HttpException with status 403 if a browser must not send the request
+   * @throws RequestException if the caller does not satisfy the route's rule
    */
-  void check(Route<?, ?> route, Function<String, @Nullable String> headers) {
+  Caller check(Route<?, ?> route, Caller caller, Function<String, @Nullable String> headers) {
     String hostHeader = headers.apply("Host");
     if (local
         && (route.mutating() || !route.isParameterless())
@@ -38,27 +41,45 @@ public record AccessControl(String token, boolean local, boolean insecure, Strin
     }
     if (route.mutating()) {
       checkOrigin(hostHeader, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
-      checkToken(headers.apply("Authorization"));
+    }
+    Caller authorized = authorize(route, caller);
+    if (route.mutating() && !local && !insecure && authorized.principal().name().isEmpty()) {
+      throw forbidden(
+          "changes without credentials are disabled because this port is reachable from other"
+              + " machines; present a client certificate or a token, or set insecure: true");
+    }
+    return authorized;
+  }
+
+  Caller authorize(Route<?, ?> route, Caller caller) {
+    return authorizer.authorize(caller, route.rule(), action(route));
+  }
+
+  /** Counts a request toward its caller's limits until the result is closed. */
+  Authorizer.Registration admit(Route<?, ?> route, Caller caller) {
+    if (route.rule() == Rule.PUBLIC) {
+      return Authorizer.Registration.NONE;
+    }
+    try {
+      authorizer.countRequest(caller);
+      return authorizer.openCall(caller);
+    } catch (RequestException e) {
+      if (e.error().getCode() != ErrorCode.OVERLOADED) {
+        throw e;
+      }
+      // Status 503 would make load balancers avoid a healthy node because of one user.
+      int seconds = Math.ceilDiv(e.error().getRetryAfterMs(), 1000);
+      throw new HttpException(
+          429,
+          ErrorCode.OVERLOADED,
+          e.error().getMessage(),
+          Map.of("Retry-After", Integer.toString(seconds)));
     }
   }
 
-  private void checkToken(@Nullable String authorization) {
-    if (!token.isEmpty()) {
-      byte[] expected = ("Bearer " + token).getBytes(UTF_8);
-      if (authorization == null
-          || !MessageDigest.isEqual(authorization.getBytes(UTF_8), expected)) {
-        throw new HttpException(
-            401,
-            ErrorCode.REFUSED,
-            "this request modifies state and requires a valid token; send the header Authorization:"
-                + " Bearer TOKEN with the value of http.token",
-            Map.of("WWW-Authenticate", "Bearer"));
-      }
-    } else if (!local && !insecure) {
-      throw forbidden(
-          "changes are disabled because this port is reachable from other machines and has no"
-              + " token; set http.token, or set insecure: true to allow unauthenticated changes");
-    }
+  /** Returns the name of a route in the audit log. */
+  static String action(Route<?, ?> route) {
+    return route.method() + " " + route.path();
   }
 
   /**

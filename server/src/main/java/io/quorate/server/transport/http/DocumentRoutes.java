@@ -27,6 +27,7 @@ import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.Base64;
 import java.util.List;
@@ -255,6 +256,7 @@ final class DocumentRoutes {
   List<Route<?, ?>> all() {
     return List.of(
         new Route<>(
+            Rule.AUTHENTICATED,
             "POST",
             "/collections/create",
             "creates a collection of documents",
@@ -262,6 +264,7 @@ final class DocumentRoutes {
             CollectionReply.class,
             this::create),
         new Route<>(
+            Rule.AUTHENTICATED,
             "GET",
             "/collections/list",
             "lists the collections",
@@ -269,6 +272,7 @@ final class DocumentRoutes {
             ListReply.class,
             this::list),
         new Route<>(
+            Rule.AUTHENTICATED,
             "DELETE",
             "/collections/drop/{name}",
             "deletes a collection and its documents",
@@ -276,6 +280,7 @@ final class DocumentRoutes {
             DropReply.class,
             this::drop),
         new Route<>(
+            Rule.AUTHENTICATED,
             "POST",
             "/documents/put",
             "writes documents atomically",
@@ -283,6 +288,7 @@ final class DocumentRoutes {
             PutReply.class,
             this::put),
         new Route<>(
+            Rule.AUTHENTICATED,
             "POST",
             "/documents/update",
             "updates metadata fields of a document, keeping its vector and other fields",
@@ -290,6 +296,7 @@ final class DocumentRoutes {
             UpdateReply.class,
             this::update),
         new Route<>(
+            Rule.AUTHENTICATED,
             "GET",
             "/documents/get/{id}",
             "returns a document, or 404 if it does not exist",
@@ -297,6 +304,7 @@ final class DocumentRoutes {
             DocumentReply.class,
             this::get),
         new Route<>(
+            Rule.AUTHENTICATED,
             "POST",
             "/documents/delete",
             "deletes documents",
@@ -304,12 +312,14 @@ final class DocumentRoutes {
             DeleteReply.class,
             this::delete),
         Route.readOnlyPost(
+            Rule.AUTHENTICATED,
             "/documents/query",
             "finds documents by their metadata",
             QueryRequest.class,
             QueryReply.class,
             this::query),
         Route.readOnlyPost(
+            Rule.AUTHENTICATED,
             "/documents/search",
             "searches documents by vector similarity, full text or both",
             SearchRequest.class,

@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
 
@@ -25,13 +26,13 @@ public record HttpConfig(
     long replicationLogSize) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
-  public static HttpConfig of(NodeConfig config, TransportSecurity security) {
+  public static HttpConfig of(
+      NodeConfig config, TransportSecurity security, Authorizer authorizer) {
     return new HttpConfig(
         config.listen().host(),
         config.listen().httpPort(),
         security,
-        new AccessControl(
-            config.http().token(), config.isLocal(), config.insecure(), config.advertiseHost()),
+        new AccessControl(authorizer, config.isLocal(), config.insecure(), config.advertiseHost()),
         DEFAULT_CLIENT_TIMEOUT,
         config.limits().messageBytes(),
         config.bindAddress(),

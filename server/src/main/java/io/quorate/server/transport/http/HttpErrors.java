@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -47,15 +48,22 @@ final class HttpErrors {
     Error error = errors.toError(cause);
     return HttpReply.json(
         status(error),
-        error.getRetryAfterMs() == 0
-            ? Map.of()
-            : Map.of("Retry-After", Integer.toString((error.getRetryAfterMs() + 999) / 1000)),
+        headers(error),
         new Failure(
             error.getMessage(),
             error.getCode().name(),
             error.getOutcome().name(),
             emptyToNull(error.getNode()),
             emptyToNull(error.getLeader())));
+  }
+
+  private static Map<String, String> headers(Error error) {
+    if (error.getCode() == ErrorCode.UNAUTHENTICATED) {
+      return Map.of("WWW-Authenticate", "Bearer realm=\"quorate\"");
+    }
+    return error.getRetryAfterMs() == 0
+        ? Map.of()
+        : Map.of("Retry-After", Integer.toString((error.getRetryAfterMs() + 999) / 1000));
   }
 
   private static @Nullable String emptyToNull(String text) {

@@ -1,16 +1,23 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -94,28 +101,54 @@ final class HttpRequestExchange {
 
   private CompletableFuture<HttpReply> dispatch(Router router) {
     Router.Match match = router.find(request.getMethod(), request.getHttpURI().getPath());
-    config.access().check(match.route(), request.getHeaders()::get);
-    return dispatch(match.route(), match.parameters())
-        .thenApply(content -> encode(match.route(), content));
+    Route<?, ?> route = match.route();
+    Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
+    Authorizer.Registration slot = config.access().admit(route, caller);
+    return AsyncCalls.call(
+            () ->
+                dispatch(route, match.parameters(), caller)
+                    .thenApply(content -> encode(route, content)))
+        .whenComplete((_, _) -> slot.close());
   }
 
-  private <Q, A> CompletableFuture<A> dispatch(Route<Q, A> route, Map<String, String> parameters) {
-    Caller caller = caller();
+  private <Q, A> CompletableFuture<A> dispatch(
+      Route<Q, A> route, Map<String, String> parameters, Caller caller) {
     if (!route.hasBody()) {
-      return route
-          .handler()
-          .handle(
-              decodeParameters(route, parameters),
-              new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory));
+      return handle(route, decodeParameters(route, parameters), caller);
     }
     return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
         .thenCompose(
             body ->
-                route
-                    .handler()
-                    .handle(
-                        decode(body, route.requestType()),
-                        new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory)));
+                // The client can delay its body until after it has lost access.
+                handle(
+                    route,
+                    decode(body, route.requestType()),
+                    config.access().authorize(route, caller)));
+  }
+
+  private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, Caller caller) {
+    var context = new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory);
+    CompletableFuture<A> result = AsyncCalls.call(() -> route.handler().handle(fields, context));
+    if (route.rule() == Rule.CLUSTER_ADMIN) {
+      config
+          .access()
+          .authorizer()
+          .audit()
+          .adminAction(
+              caller,
+              AccessControl.action(route),
+              Json.toTree(fields),
+              result.exceptionally(
+                  failure -> {
+                    throw ExceptionCauses.of(failure) instanceof HttpException rejected
+                        ? RequestException.of(
+                            rejected.code(),
+                            Outcome.NOT_APPLIED,
+                            String.valueOf(rejected.getMessage()))
+                        : new CompletionException(failure);
+                  }));
+    }
+    return result;
   }
 
   /** Returns the client, with the credentials of its Authorization header or its connection. */

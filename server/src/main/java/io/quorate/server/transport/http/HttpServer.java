@@ -8,12 +8,15 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,25 +58,36 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(
         List.of(
             Route.simpleGet(
-                "/metrics", "returns metrics in the Prometheus text format", String.class, metrics),
-            Route.simpleGet(
+                Rule.CLUSTER_READ,
+                "/metrics",
+                "returns metrics in the Prometheus text format",
+                String.class,
+                metrics),
+            probe(
                 "/livez",
                 "liveness probe: returns 200 unless the process needs a restart",
                 ProbeReply.Live.class,
-                () -> ProbeReply.Live.of(health.notLiveReason())),
-            Route.simpleGet(
+                health::notLiveReason,
+                ProbeReply.Live::of),
+            probe(
                 "/readyz",
                 "readiness probe: returns 200 if this node serves reads and is in contact with a"
                     + " leader",
                 ProbeReply.Ready.class,
-                () -> ProbeReply.Ready.of(health.notReadyReason())),
-            Route.simpleGet(
+                health::notReadyReason,
+                ProbeReply.Ready::of),
+            probe(
                 "/writable",
                 "writability probe: returns 200 if this node is ready and the cluster is writable",
                 ProbeReply.Writable.class,
-                () -> ProbeReply.Writable.of(health.notWritableReason())),
+                health::notWritableReason,
+                ProbeReply.Writable::of),
             Route.simpleGet(
-                "/status", "returns the status of this node", NodeStatus.class, status)));
+                Rule.CLUSTER_READ,
+                "/status",
+                "returns the status of this node",
+                NodeStatus.class,
+                status)));
     KvRequestExecutor requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
@@ -81,11 +95,42 @@ public final class HttpServer implements AutoCloseable {
         new ReplicationRoutes(config, group::cluster, status, configurator, promotions).all());
     routes.add(
         Route.simpleGet(
+            Rule.AUTHENTICATED,
             "/openapi.json",
             "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
     this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors));
+  }
+
+  /**
+   * Creates the route of a health probe. It needs no credentials, but the reason for a failure can
+   * name members and files, so only authenticated callers see it.
+   */
+  private <A> Route<Route.NoParameters, A> probe(
+      String path,
+      String summary,
+      Class<A> responseType,
+      Supplier<Optional<String>> failureReason,
+      Function<Optional<String>, A> reply) {
+    Authorizer authorizer = config.access().authorizer();
+    return new Route<>(
+        Rule.PUBLIC,
+        "GET",
+        path,
+        summary,
+        Route.NoParameters.class,
+        responseType,
+        (_, context) ->
+            CompletableFuture.completedFuture(
+                reply.apply(
+                    failureReason
+                        .get()
+                        .map(
+                            reason ->
+                                authorizer.isAuthenticated(context.caller())
+                                    ? reason
+                                    : "authenticate to see the reason"))));
   }
 
   /**

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -157,6 +158,10 @@ final class Json {
           : new IllegalStateException(e);
     }
     return chunks;
+  }
+
+  static JsonNode toTree(Object fields) {
+    return BODIES.valueToTree(fields);
   }
 
   static String toText(Object fields) {

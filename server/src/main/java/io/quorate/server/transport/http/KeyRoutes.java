@@ -15,6 +15,7 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Rule;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,8 +80,16 @@ final class KeyRoutes {
 
   List<Route<?, ?>> all() {
     return List.of(
-        new Route<>("POST", "/kv/set", "sets a key", SetRequest.class, SetReply.class, this::set),
         new Route<>(
+            Rule.AUTHENTICATED,
+            "POST",
+            "/kv/set",
+            "sets a key",
+            SetRequest.class,
+            SetReply.class,
+            this::set),
+        new Route<>(
+            Rule.AUTHENTICATED,
             "GET",
             "/kv/get/{key}",
             "returns the value of a key, or 404 if the key does not exist",
@@ -88,6 +97,7 @@ final class KeyRoutes {
             GetReply.class,
             this::get),
         new Route<>(
+            Rule.AUTHENTICATED,
             "DELETE",
             "/kv/del/{key}",
             "deletes a key",

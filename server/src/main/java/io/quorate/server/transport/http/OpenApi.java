@@ -8,6 +8,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
+import io.quorate.server.security.Rule;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -34,7 +35,10 @@ final class OpenApi {
         .putObject("token")
         .put("type", "http")
         .put("scheme", "bearer")
-        .put("description", "the value of http.token; required if that setting is configured");
+        .put(
+            "description",
+            "a token from `quorate token create`; while access control is enabled, a request needs"
+                + " a token or a client certificate");
     return document;
   }
 
@@ -56,7 +60,8 @@ final class OpenApi {
             .set("schema", schema(component));
       }
     }
-    if (route.mutating()) {
+    operation.put("x-quorate-access", route.rule().name().toLowerCase(Locale.ROOT));
+    if (route.rule() != Rule.PUBLIC) {
       ArrayNode security = operation.putArray("security");
       security.addObject();
       security.addObject().putArray("token");

@@ -12,6 +12,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.security.Rule;
 import io.quorate.status.ReplicaState;
 import java.util.List;
 import java.util.Objects;
@@ -183,6 +184,7 @@ final class ReplicationRoutes {
             AdminStatus.class,
             this::adminStatus),
         new Route<>(
+            Rule.CLUSTER_ADMIN,
             "POST",
             "/replication/configure",
             "saves replication settings, which take effect at the next start",
@@ -190,6 +192,7 @@ final class ReplicationRoutes {
             ReplicationSettingsStore.Reply.class,
             this::configure),
         new Route<>(
+            Rule.CLUSTER_ADMIN,
             "POST",
             "/replication/promote",
             "promotes a replica to primary; by default, this node",
@@ -197,6 +200,7 @@ final class ReplicationRoutes {
             Promoted.class,
             this::promote),
         new Route<>(
+            Rule.CLUSTER_ADMIN,
             "POST",
             "/replication/mode",
             "changes the replication mode of the running cluster",
@@ -208,6 +212,7 @@ final class ReplicationRoutes {
   private <A> Route<Route.NoParameters, A> viewRoute(
       String path, String summary, Class<A> responseType, Function<View, A> render) {
     return new Route<>(
+        Rule.CLUSTER_READ,
         "GET",
         path,
         summary,

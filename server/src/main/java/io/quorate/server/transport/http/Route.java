@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.security.Rule;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -13,10 +14,13 @@ import java.util.function.Supplier;
  * @param requestType the record type of the request. Components that are named in the path come
  *     from the path. The others come from the JSON body of a POST request, or otherwise from the
  *     query string
- * @param mutating whether the endpoint may modify state, and therefore requires authorization
+ * @param rule what the endpoint requires of its caller
+ * @param mutating whether the endpoint may modify state, and therefore rejects cross-origin
+ *     requests
  * @param responseType the response type: a record, a protobuf message, or String for plain text
  */
 record Route<Q, A>(
+    Rule rule,
     String method,
     String path,
     String summary,
@@ -27,23 +31,25 @@ record Route<Q, A>(
 
   /** Creates a route that counts as mutating unless its method is GET. */
   Route(
+      Rule rule,
       String method,
       String path,
       String summary,
       Class<Q> requestType,
       Class<A> responseType,
       Handler<Q, A> handler) {
-    this(method, path, summary, !method.equals("GET"), requestType, responseType, handler);
+    this(rule, method, path, summary, !method.equals("GET"), requestType, responseType, handler);
   }
 
   /** Creates a read-only route that uses POST because its parameters are too large for a URL. */
   static <Q, A> Route<Q, A> readOnlyPost(
+      Rule rule,
       String path,
       String summary,
       Class<Q> requestType,
       Class<A> responseType,
       Handler<Q, A> handler) {
-    return new Route<>("POST", path, summary, false, requestType, responseType, handler);
+    return new Route<>(rule, "POST", path, summary, false, requestType, responseType, handler);
   }
 
   /**
@@ -58,8 +64,9 @@ record Route<Q, A>(
   record NoParameters() {}
 
   static <A> Route<NoParameters, A> simpleGet(
-      String path, String summary, Class<A> responseType, Supplier<A> supplier) {
+      Rule rule, String path, String summary, Class<A> responseType, Supplier<A> supplier) {
     return new Route<>(
+        rule,
         "GET",
         path,
         summary,

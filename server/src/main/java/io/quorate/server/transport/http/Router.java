@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.security.Rule;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -22,7 +23,13 @@ final class Router {
     Map<String, String> endpoints = new LinkedHashMap<>();
     routes.forEach(route -> endpoints.put(route.name(), route.summary()));
     List<Route<?, ?>> all = new ArrayList<>(routes);
-    all.add(Route.simpleGet("/", "lists the endpoints", Index.class, () -> new Index(endpoints)));
+    all.add(
+        Route.simpleGet(
+            Rule.AUTHENTICATED,
+            "/",
+            "lists the endpoints",
+            Index.class,
+            () -> new Index(endpoints)));
     return new Router(all);
   }
 

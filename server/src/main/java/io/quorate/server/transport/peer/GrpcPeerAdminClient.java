@@ -20,6 +20,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.PeerAdminClient;
+import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.UnaryCall;
 import java.net.ConnectException;
@@ -28,7 +29,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Calls another node's Cluster service over gRPC, to forward administrative requests. */
+/**
+ * Calls another node's Cluster service over gRPC, to forward administrative requests. The methods
+ * must be called on the thread that handles the client's call, whose identity they pass on.
+ */
 public final class GrpcPeerAdminClient implements PeerAdminClient {
   private final Function<String, Channel> channels;
 
@@ -112,10 +116,14 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
             .build();
     return UnaryCall.future(
         () ->
-            AuthGrpc.newFutureStub(channels.apply(address))
+            AuthGrpc.newFutureStub(channel(address))
                 .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
                 .changePolicy(sent),
         failure -> toException(address, failure));
+  }
+
+  private Channel channel(String address) {
+    return CallerInterceptor.onBehalfOfCaller(channels.apply(address));
   }
 
   private static RequestException toException(String address, Throwable failure) {
@@ -129,7 +137,7 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
     return UnaryCall.future(
         () ->
             method.apply(
-                ClusterGrpc.newFutureStub(channels.apply(address))
+                ClusterGrpc.newFutureStub(channel(address))
                     .withDeadlineAfter(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)),
         failure -> toException(address, failure));
   }

@@ -5,6 +5,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.ForwardReply;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
@@ -15,8 +16,10 @@ import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -30,6 +33,7 @@ import io.quorate.server.raft.Role;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -285,15 +289,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     for (WriteRequest write : writes) {
       latest = latest.orLater(Deadline.ofRequest(write.getTimeoutMs()));
     }
-    RequestContext context =
-        new RequestContext(
-            latest, new Caller(Caller.Origin.NODE, consensus.membership().nameOf(peer)));
     RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
-        AsyncCalls.callAll(
-                writes.size(), () -> api.writeAll(writes, context, AsyncCalls.eventLoop()))
-            .stream()
+        submit(api, request, consensus.membership().nameOf(peer), latest).stream()
             .map(
                 write ->
                     write.handle(
@@ -317,6 +316,38 @@ public final class PeerRequestDispatcher implements AutoCloseable {
               }
               return PeerFrame.newBuilder().setForwarded(reply);
             });
+  }
+
+  /**
+   * Submits each run of writes from the same client as one batch. A write for which the peer names
+   * no client counts as a write without credentials.
+   */
+  private static List<CompletableFuture<WriteReply>> submit(
+      WriteApi api, ForwardRequest request, String peerName, Deadline deadline) {
+    List<CompletableFuture<WriteReply>> replies = new ArrayList<>(request.getWritesCount());
+    while (replies.size() < request.getWritesCount()) {
+      int start = replies.size();
+      DelegatedCaller client = clientOf(request, start);
+      int end = start + 1;
+      while (end < request.getWritesCount() && clientOf(request, end).equals(client)) {
+        end++;
+      }
+      List<WriteRequest> batch = request.getWritesList().subList(start, end);
+      var context =
+          new RequestContext(
+              deadline,
+              new Caller(Caller.Origin.NODE, peerName, new Credentials.Delegated(client)));
+      replies.addAll(
+          AsyncCalls.callAll(
+              batch.size(), () -> api.writeAll(batch, context, AsyncCalls.eventLoop())));
+    }
+    return replies;
+  }
+
+  private static DelegatedCaller clientOf(ForwardRequest request, int write) {
+    return write < request.getCallersCount()
+        ? request.getCallers(write)
+        : DelegatedCaller.getDefaultInstance();
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.quorate.server.transport.rpc;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -7,9 +9,13 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.security.TransportSecurity;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the address and credentials of a call's sender available to services through the gRPC
@@ -18,6 +24,10 @@ import io.quorate.server.security.TransportSecurity;
 public final class CallerInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<DelegatedCaller> DELEGATED =
+      Metadata.Key.of(
+          "quorate-caller-bin",
+          ProtoUtils.metadataMarshaller(DelegatedCaller.getDefaultInstance()));
   private static final Context.Key<Caller> CALLER = Context.key("caller");
   private static final Context.Key<Credentials> CONNECTION = Context.key("connection");
 
@@ -30,6 +40,25 @@ public final class CallerInterceptor implements ServerInterceptor {
   /** Returns the sender of the call that the current thread is handling. */
   public static Caller caller() {
     return CALLER.get();
+  }
+
+  /** Returns the current gRPC context with another sender. */
+  public static Context contextOf(Caller caller) {
+    return Context.current().withValue(CALLER, caller);
+  }
+
+  /**
+   * Wraps a channel to another node so that its calls are made on behalf of the sender of the call
+   * that the current thread is handling. The other node authorizes that sender again.
+   */
+  public static Channel onBehalfOfCaller(Channel channel) {
+    Caller caller = CALLER.get();
+    Metadata headers = new Metadata();
+    // Without this header, the call would have the unlimited permissions of the node's certificate.
+    headers.put(
+        DELEGATED, caller == null ? DelegatedCaller.getDefaultInstance() : caller.delegate());
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   /** Returns the identity of the current call's connection, regardless of any token. */
@@ -45,10 +74,26 @@ public final class CallerInterceptor implements ServerInterceptor {
             .replaceFirst("^/", "");
     Credentials connection =
         security.identify(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    DelegatedCaller client = security.isPeer(connection) ? delegatedCaller(headers) : null;
     var caller =
-        new Caller(
-            Caller.Origin.CLIENT, address, Credentials.of(connection, headers.get(AUTHORIZATION)));
+        client == null
+            ? new Caller(
+                Caller.Origin.CLIENT,
+                address,
+                Credentials.of(connection, headers.get(AUTHORIZATION)))
+            : new Caller(
+                Caller.Origin.NODE,
+                connection instanceof Credentials.NodeCertificate node ? node.name() : address,
+                new Credentials.Delegated(client));
     return Contexts.interceptCall(
         Context.current().withValues(CALLER, caller, CONNECTION, connection), call, headers, next);
+  }
+
+  private static @Nullable DelegatedCaller delegatedCaller(Metadata headers) {
+    try {
+      return headers.get(DELEGATED);
+    } catch (IllegalArgumentException malformed) {
+      return DelegatedCaller.getDefaultInstance();
+    }
   }
 }

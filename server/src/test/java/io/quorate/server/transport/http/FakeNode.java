@@ -6,6 +6,7 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
@@ -15,7 +16,8 @@ import java.util.Optional;
 /** Provides fakes for everything that the HTTP server needs from a node named n1. */
 final class FakeNode implements NodeHealth {
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
-  static final AccessControl NO_TOKEN = new AccessControl("", true, false, "n1.test");
+  static final AccessControl LOCAL_ACCESS =
+      new AccessControl(Authorizer.DISABLED, true, false, "n1.test");
 
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;

@@ -37,7 +37,7 @@ class HttpServerTest {
   private final FakeNode health = new FakeNode();
   private final HttpServer server =
       new HttpServer(
-          FakeNode.config(0, FakeNode.NO_TOKEN),
+          FakeNode.config(0, FakeNode.LOCAL_ACCESS),
           new GrpcErrorMapper("n1"),
           () -> "n1 is starting",
           health,
@@ -93,7 +93,7 @@ class HttpServerTest {
   @Test
   void keepsManyIdleConnectionsOpen() throws Exception {
     var idle = new ArrayList<Socket>();
-    var config = FakeNode.config(0, FakeNode.NO_TOKEN, Duration.ofMinutes(5));
+    var config = FakeNode.config(0, FakeNode.LOCAL_ACCESS, Duration.ofMinutes(5));
     try (var longTimeoutServer = FakeNode.startServer(config, NodeStatus.getDefaultInstance())) {
       for (int i = 0; i < 250; i++) {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), longTimeoutServer.port());
@@ -248,7 +248,7 @@ class HttpServerTest {
   void reportsTheAddressOfAPortInUse() {
     HttpServer second =
         new HttpServer(
-            FakeNode.config(server.port(), FakeNode.NO_TOKEN),
+            FakeNode.config(server.port(), FakeNode.LOCAL_ACCESS),
             new GrpcErrorMapper("n2"),
             () -> "n2 is starting",
             health,

@@ -21,6 +21,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Authorizer;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -40,12 +41,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class KeyRoutesTest {
-  private static final String TOKEN = "0123456789abcdef";
   private static final ClusterApi NO_CLUSTER = FakeCluster.of(ClusterStatus.getDefaultInstance());
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeKeys keys = new FakeKeys();
-  private HttpServer server = start(FakeNode.NO_TOKEN);
+  private HttpServer server = start(FakeNode.LOCAL_ACCESS);
 
   private HttpServer start(AccessControl access) {
     HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
@@ -204,23 +204,10 @@ class KeyRoutesTest {
   }
 
   @Test
-  void mutatingRequestsRequireTheToken() throws Exception {
-    restart(new AccessControl(TOKEN, false, true, "n1.test"));
-    assertTrue(error(request("/kv/del/k").DELETE(), 401).contains("Authorization"));
-    assertEquals(
-        401,
-        send(request("/kv/del/k").header("Authorization", "Bearer " + TOKEN + "x").DELETE())
-            .statusCode());
-    assertEquals(List.of(), keys.writes);
-    send(request("/kv/del/k").header("Authorization", "Bearer " + TOKEN).DELETE(), 200);
-    send(request("/kv/get/k"), 404);
-  }
-
-  @Test
-  void rejectsRemoteChangesWithoutATokenUnlessInsecure() throws Exception {
-    restart(new AccessControl("", false, false, "n1.test"));
-    assertTrue(error(request("/kv/del/k").DELETE(), 403).contains("http.token"));
-    restart(new AccessControl("", false, true, "n1.test"));
+  void rejectsRemoteChangesWithoutCredentialsUnlessInsecure() throws Exception {
+    restart(new AccessControl(Authorizer.DISABLED, false, false, "n1.test"));
+    assertTrue(error(request("/kv/del/k").DELETE(), 403).contains("insecure: true"));
+    restart(new AccessControl(Authorizer.DISABLED, false, true, "n1.test"));
     send(request("/kv/del/k").DELETE(), 200);
   }
 
@@ -355,7 +342,7 @@ class KeyRoutesTest {
   void aWriteThatWasNotAppliedIsRetried() throws Exception {
     server.close();
     server =
-        FakeNode.startServer(FakeNode.NO_TOKEN, NodeStatus.newBuilder().setVoter(true).build());
+        FakeNode.startServer(FakeNode.LOCAL_ACCESS, NodeStatus.newBuilder().setVoter(true).build());
     server.serve(new KvApi(keys, keys), NO_CLUSTER);
     keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
     keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));

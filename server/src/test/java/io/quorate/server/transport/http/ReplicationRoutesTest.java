@@ -76,7 +76,7 @@ class ReplicationRoutesTest {
   }
 
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
-    HttpServer started = FakeNode.startServer(FakeNode.NO_TOKEN, self);
+    HttpServer started = FakeNode.startServer(FakeNode.LOCAL_ACCESS, self);
     started.serve(new KvApi(keys, keys), FakeCluster.of(cluster));
     return started;
   }

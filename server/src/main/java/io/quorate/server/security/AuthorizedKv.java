@@ -1,0 +1,277 @@
+package io.quorate.server.security;
+
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.CollectionList;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ScanPage;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WriteApi;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authorizes every read and write before passing it on with the caller's verified identity. A
+ * denied request does not affect the others in its batch. Thread-safe; never blocks.
+ *
+ * @param countsRequests whether each request counts toward the caller's rate limit. This is false
+ *     for HTTP, where one request can need several operations, and for forwarded writes
+ */
+public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsRequests)
+    implements WriteApi, ReadApi {
+
+  /** How to check one type of request, and how to name it in the audit log. */
+  private record Kind<Q>(BiPredicate<PermissionCheck, Q> check, Function<Q, String> action) {}
+
+  private static final Kind<WriteRequest> WRITE =
+      new Kind<>(
+          (check, write) -> check.write(write.getOperation()),
+          write -> action(write.getOperation().getKindCase()));
+  private static final Kind<ReadRequest> READ =
+      new Kind<>(PermissionCheck::read, read -> action(read.getKindCase()));
+  private static final Kind<ScanRequest> SCAN = new Kind<>(PermissionCheck::scan, _ -> "scan");
+
+  private static String action(Enum<?> kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public List<CompletableFuture<WriteReply>> writeAll(
+      List<WriteRequest> writes, RequestContext context, Executor replyExecutor) {
+    return dispatch(
+        WRITE,
+        writes,
+        context,
+        (allowed, access) -> {
+          var replies = api.writes().writeAll(allowed, access.context, replyExecutor);
+          for (int i = 0; i < allowed.size(); i++) {
+            Operation operation = allowed.get(i).getOperation();
+            if (operation.hasCreateCollection() || operation.hasDropCollection()) {
+              authorizer
+                  .audit()
+                  .adminAction(
+                      access.context.caller(),
+                      action(operation.getKindCase()),
+                      AuditParameters.of(
+                          operation.hasCreateCollection()
+                              ? operation.getCreateCollection()
+                              : operation.getDropCollection()),
+                      replies.get(i).thenAccept(AuthorizedKv::requireAccepted));
+            }
+          }
+          return replies;
+        });
+  }
+
+  private static void requireAccepted(WriteReply reply) {
+    if (reply.getResult().hasRejected()) {
+      var rejected = reply.getResult().getRejected();
+      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+    }
+  }
+
+  @Override
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    return dispatch(READ, List.of(request), context, (_, access) -> List.of(read(request, access)))
+        .getFirst();
+  }
+
+  private CompletableFuture<ReadReply> read(ReadRequest request, Access access) {
+    return api.reads()
+        .read(request, access.context)
+        .thenCompose(
+            reply -> {
+              Identity now = recheck(READ, request, access);
+              if (now.permissions().isAdmin()) {
+                return CompletableFuture.completedFuture(reply);
+              }
+              if ((reply.hasLease() || reply.hasLeases())
+                  && !now.principal().equals(access.identity.principal())) {
+                // The read path has filtered the leases for the caller's earlier identity.
+                return read(request, access(access.context));
+              }
+              return reply.hasCollections()
+                  ? visibleCollections(request, reply, now.permissions(), access)
+                  : CompletableFuture.completedFuture(reply);
+            });
+  }
+
+  /**
+   * Removes the collections on which the caller has no grant. The position of the next page is a
+   * collection's name too, so further pages are read until the caller may see that name.
+   */
+  private CompletableFuture<ReadReply> visibleCollections(
+      ReadRequest request, ReadReply reply, Permissions permissions, Access access) {
+    List<Collection> visible =
+        reply.getCollections().getCollectionsList().stream()
+            .filter(collection -> permissions.seesCollection(collection.getName()))
+            .toList();
+    UnaryOperator<CollectionList> prepend =
+        rest -> CollectionList.newBuilder().addAllCollections(visible).mergeFrom(rest).build();
+    String next = reply.getCollections().getNext();
+    CompletableFuture<CollectionList> rest;
+    if (next.isEmpty() || permissions.seesCollection(next)) {
+      rest = CompletableFuture.completedFuture(CollectionList.newBuilder().setNext(next).build());
+    } else {
+      var nextPage = request.toBuilder();
+      nextPage.getListCollectionsBuilder().setFrom(next);
+      rest = read(nextPage.build(), access).thenApply(ReadReply::getCollections);
+    }
+    return rest.thenApply(prepend).thenApply(all -> reply.toBuilder().setCollections(all).build());
+  }
+
+  @Override
+  public List<CompletableFuture<ReadReply>> readAll(
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+    return dispatch(
+        READ,
+        gets,
+        context,
+        (allowed, access) -> {
+          var replies = api.reads().readAll(allowed, access.context, replyExecutor);
+          List<CompletableFuture<ReadReply>> checked = new ArrayList<>(replies.size());
+          for (int i = 0; i < replies.size(); i++) {
+            ReadRequest get = allowed.get(i);
+            checked.add(
+                replies
+                    .get(i)
+                    .thenApply(
+                        reply -> {
+                          recheck(READ, get, access);
+                          return reply;
+                        }));
+          }
+          return checked;
+        });
+  }
+
+  @Override
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return this.<ScanRequest, PinnedScan>dispatch(
+            SCAN,
+            List.of(request),
+            context,
+            (_, access) ->
+                List.of(
+                    api.reads()
+                        .scan(request, access.context)
+                        .thenApply(scan -> checkEachPage(scan, request, access))))
+        .getFirst();
+  }
+
+  private PinnedScan checkEachPage(PinnedScan scan, ScanRequest request, Access access) {
+    return new PinnedScan() {
+      @Override
+      public ScanPage next() {
+        recheck(SCAN, request, access);
+        return scan.next();
+      }
+
+      @Override
+      public void close() {
+        scan.close();
+      }
+    };
+  }
+
+  /**
+   * An authenticated caller, and the policy that authenticated it.
+   *
+   * @param context the request's context with the verified identity
+   */
+  private record Access(
+      @Nullable CompiledPolicy policy, Identity identity, RequestContext context) {}
+
+  /** Executes the allowed requests of a batch, and returns one future for each. */
+  private interface Batch<Q, R> {
+    List<CompletableFuture<R>> execute(List<Q> allowed, Access access);
+  }
+
+  private Access access(RequestContext context) {
+    CompiledPolicy policy = authorizer.policy();
+    Identity identity = Authorizer.authenticate(policy, context.caller());
+    Caller caller = context.caller().authorizedAs(identity.principal());
+    return new Access(
+        policy, identity, new RequestContext(context.deadline(), caller, context.memory()));
+  }
+
+  private <Q, R> List<CompletableFuture<R>> dispatch(
+      Kind<Q> kind, List<Q> requests, RequestContext context, Batch<Q, R> batch) {
+    Access access;
+    try {
+      access = access(context);
+    } catch (RequestException e) {
+      requests.forEach(
+          request -> authorizer.denied(context.caller(), kind.action.apply(request), e));
+      return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(e));
+    }
+    if (access.policy == null || !access.policy.enforced) {
+      return batch.execute(requests, access);
+    }
+    List<Q> allowed = new ArrayList<>(requests.size());
+    List<@Nullable RequestException> errors = new ArrayList<>(requests.size());
+    for (Q request : requests) {
+      try {
+        if (countsRequests) {
+          authorizer.countRequest(access.policy, access.context.caller(), access.identity);
+        }
+        check(kind, request, access);
+        allowed.add(request);
+        errors.add(null);
+      } catch (RequestException e) {
+        errors.add(authorizer.denied(access.context.caller(), kind.action.apply(request), e));
+      }
+    }
+    if (allowed.size() == requests.size()) {
+      return batch.execute(requests, access);
+    }
+    Iterator<CompletableFuture<R>> executed =
+        allowed.isEmpty() ? Collections.emptyIterator() : batch.execute(allowed, access).iterator();
+    List<CompletableFuture<R>> replies = new ArrayList<>(requests.size());
+    for (RequestException error : errors) {
+      replies.add(error == null ? executed.next() : CompletableFuture.failedFuture(error));
+    }
+    return replies;
+  }
+
+  private static <Q> void check(Kind<Q> kind, Q request, Access access) {
+    if (!access.identity.permissions().isAdmin()) {
+      var _ = kind.check.test(new PermissionCheck(access.identity), request);
+    }
+  }
+
+  /**
+   * Checks a read again if the policy has changed since it started, because its result may contain
+   * data that was written after the caller lost access. Returns the caller's current identity.
+   */
+  private <Q> Identity recheck(Kind<Q> kind, Q request, Access earlier) {
+    if (authorizer.policy() == earlier.policy) {
+      return earlier.identity;
+    }
+    try {
+      Access now = access(earlier.context);
+      check(kind, request, now);
+      return now.identity;
+    } catch (RequestException e) {
+      throw authorizer.denied(earlier.context.caller(), kind.action.apply(request), e);
+    }
+  }
+}

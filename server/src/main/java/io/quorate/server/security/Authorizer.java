@@ -1,0 +1,269 @@
+package io.quorate.server.security;
+
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.WhoAmIReply;
+import io.quorate.server.api.AuthPolicySource;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NodeConfig;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The single authorization point of a node. The gRPC and HTTP servers check each call against its
+ * {@link Rule} here, and {@link AuthorizedKv} checks each operation on data. Every check uses the
+ * latest policy that the node has applied, and every denial is counted and audited. Thread-safe;
+ * never blocks.
+ */
+public final class Authorizer {
+  /** An instance that allows everything, for servers within one process and for tests. */
+  public static final Authorizer DISABLED =
+      new Authorizer(
+          () -> Optional.of(AuthPolicy.getDefaultInstance()),
+          new NodeConfig.Auth(false, 0, 0),
+          AuditLog.NONE,
+          InstantSource.system());
+
+  /** How often open streams are checked for expired tokens. */
+  private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(1);
+
+  /** Undoes a registration. Closing it again has no effect. */
+  public interface Registration extends AutoCloseable {
+    Registration NONE = () -> {};
+
+    @Override
+    void close();
+  }
+
+  private final Supplier<Optional<AuthPolicy>> policies;
+  private final boolean required;
+  private final AuditLog audit;
+  private final InstantSource clock;
+  private final UserLimiter limiter;
+  private final Set<Runnable> streamChecks = ConcurrentHashMap.newKeySet();
+  private final LongAdder unauthenticated = new LongAdder();
+  private final LongAdder permissionDenied = new LongAdder();
+  private volatile @Nullable CompiledPolicy compiled;
+
+  /**
+   * Creates an authorizer.
+   *
+   * @param policies supplies the policy as {@link AuthPolicySource#current} does
+   * @param clock the wall clock by which tokens expire
+   */
+  public Authorizer(
+      Supplier<Optional<AuthPolicy>> policies,
+      NodeConfig.Auth config,
+      AuditLog audit,
+      InstantSource clock) {
+    this.policies = policies;
+    this.required = config.required();
+    this.audit = audit;
+    this.clock = clock;
+    this.limiter = new UserLimiter(config);
+  }
+
+  /** Starts the thread that closes the streams of callers who have lost their access. */
+  public PeriodicTask startRevocationChecks(AuthPolicySource source) {
+    var task = new PeriodicTask("quorate-revocation", EXPIRY_INTERVAL, this::checkOpenStreams);
+    source.onChange(task::wake);
+    return task;
+  }
+
+  /** Returns whether this node enforces access control, as it does while the policy is unknown. */
+  public boolean isEnforced() {
+    return required || policies.get().map(AuthPolicy::getEnabled).orElse(true);
+  }
+
+  public AuditLog audit() {
+    return audit;
+  }
+
+  /**
+   * Checks a call against its rule, and returns the caller with its verified identity.
+   *
+   * @param action the name of the call in the audit log
+   * @throws RequestException with the code UNAUTHENTICATED or PERMISSION_DENIED, or UNAVAILABLE if
+   *     this node does not know the policy yet
+   */
+  public Caller authorize(Caller caller, Rule rule, String action) {
+    if (rule == Rule.PUBLIC) {
+      return caller;
+    }
+    Caller known = caller;
+    try {
+      Identity identity = authenticate(policy(), caller);
+      known = caller.authorizedAs(identity.principal());
+      new PermissionCheck(identity).rule(rule);
+      return known;
+    } catch (RequestException e) {
+      throw denied(known, action, e);
+    }
+  }
+
+  /** Returns whether the caller is authenticated, or access control is off. Audits nothing. */
+  public boolean isAuthenticated(Caller caller) {
+    try {
+      authenticate(policy(), caller);
+      return true;
+    } catch (RequestException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Counts a request toward the caller's rate limit.
+   *
+   * @throws RequestException with the code OVERLOADED and the time to wait
+   */
+  public void countRequest(Caller caller) {
+    CompiledPolicy policy = policy();
+    countRequest(policy, caller, authenticate(policy, caller));
+  }
+
+  void countRequest(@Nullable CompiledPolicy policy, Caller caller, Identity identity) {
+    if (isLimited(policy, caller)) {
+      limiter.countRequest(identity.user());
+    }
+  }
+
+  /**
+   * Counts a call or stream toward the caller's concurrency limit until the result is closed.
+   *
+   * @throws RequestException with the code OVERLOADED and the time to wait
+   */
+  public Registration openCall(Caller caller) {
+    CompiledPolicy policy = policy();
+    return isLimited(policy, caller)
+        ? limiter.openCall(authenticate(policy, caller).user())
+        : Registration.NONE;
+  }
+
+  /** Limits apply to users, and only on the node that the client called. */
+  private static boolean isLimited(@Nullable CompiledPolicy policy, Caller caller) {
+    return policy != null
+        && policy.enforced
+        && !caller.isNode()
+        && !caller.principal().user().isEmpty();
+  }
+
+  /**
+   * Watches an open stream until the result is closed.
+   *
+   * @param onRevoked receives the error once the caller no longer satisfies the rule; must not
+   *     block
+   */
+  public Registration watch(
+      Caller caller, Rule rule, String action, Consumer<RequestException> onRevoked) {
+    Runnable check =
+        new Runnable() {
+          @Override
+          public void run() {
+            try {
+              authorize(caller, rule, action);
+            } catch (RequestException e) {
+              streamChecks.remove(this);
+              onRevoked.accept(e);
+            }
+          }
+        };
+    streamChecks.add(check);
+    return () -> streamChecks.remove(check);
+  }
+
+  private void checkOpenStreams() {
+    CompiledPolicy policy = policy();
+    if (policy == null || policy.enforced) {
+      streamChecks.forEach(Runnable::run);
+    }
+    if (policy != null) {
+      limiter.retain(policy::hasUser);
+    }
+  }
+
+  /** Describes a caller's identity and the grants of its roles. */
+  public WhoAmIReply whoAmI(Caller caller) {
+    CompiledPolicy policy = policy();
+    Identity identity = authenticate(policy, caller);
+    Principal principal = identity.principal();
+    var reply = WhoAmIReply.newBuilder().setEnforced(isEnforced()).setMethod(principal.method());
+    if (!principal.node().isEmpty()) {
+      reply.setName(principal.node()).addAllGrants(Permissions.ALL.grants());
+    } else if (policy != null) {
+      reply
+          .setName(principal.user())
+          .addAllRoles(identity.user().getRolesList())
+          .addAllGrants(policy.granted(identity.user()).grants());
+    }
+    return reply.build();
+  }
+
+  /** Counts and audits an error if it is a denial, and returns it. */
+  public RequestException denied(Caller caller, String action, RequestException error) {
+    ErrorCode code = error.error().getCode();
+    if (code == ErrorCode.UNAUTHENTICATED || code == ErrorCode.PERMISSION_DENIED) {
+      (code == ErrorCode.UNAUTHENTICATED ? unauthenticated : permissionDenied).increment();
+      audit.denied(caller, action, error.error());
+    }
+    return error;
+  }
+
+  /** Counts and audits a refused node-to-node call. */
+  public void deniedPeer(PeerVerifier.Refusal refusal) {
+    var caller = new Caller(Caller.Origin.CLIENT, refusal.address(), refusal.credentials());
+    denied(caller, refusal.method(), refusal.reason());
+  }
+
+  /** Returns the numbers of rejected requests since the node started, by reason. */
+  public Map<String, LongSupplier> denials() {
+    return Map.of(
+        "unauthenticated", unauthenticated::sum,
+        "permission_denied", permissionDenied::sum,
+        "user_limit", limiter.rejections::sum);
+  }
+
+  /** Returns the current policy, or null if this node does not know it yet. */
+  @Nullable CompiledPolicy policy() {
+    AuthPolicy source = policies.get().orElse(null);
+    if (source == null) {
+      return null;
+    }
+    CompiledPolicy known = compiled;
+    if (known == null || !isSame(known.source, source)) {
+      // Threads may compile the same policy concurrently. Each uses the policy that it has read.
+      known = new CompiledPolicy(source, required, clock);
+      compiled = known;
+    }
+    return known;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The source returns one instance for each version.
+  private static boolean isSame(AuthPolicy one, AuthPolicy other) {
+    return one == other;
+  }
+
+  static Identity authenticate(@Nullable CompiledPolicy policy, Caller caller) {
+    if (policy != null) {
+      return policy.authenticate(caller.credentials());
+    }
+    if (caller.credentials() instanceof Credentials.NodeCertificate node) {
+      return Identity.ofNode(node.name());
+    }
+    throw RequestException.unavailable(
+        "this node has not received the cluster's users and roles yet; retry later or use another"
+            + " node");
+  }
+}
