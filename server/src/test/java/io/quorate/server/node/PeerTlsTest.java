@@ -1,8 +1,8 @@
 package io.quorate.server.node;
 
 import static io.quorate.server.security.SecurityLog.await;
-import static io.quorate.server.security.TlsNodeFiles.LOOPBACK;
 import static io.quorate.server.security.TlsNodeFiles.EXPIRY;
+import static io.quorate.server.security.TlsNodeFiles.LOOPBACK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
