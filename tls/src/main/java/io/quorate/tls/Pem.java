@@ -33,6 +33,7 @@ import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
  */
 public final class Pem {
   private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final String UTF_8_BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
   /** The JDK's names of the supported key algorithms, by object identifier. */
   private static final Map<String, String> KEY_ALGORITHMS =
@@ -123,7 +124,8 @@ public final class Pem {
       if (bytes.length > MAX_FILE_BYTES) {
         throw new TlsConfigException(file + " is larger than 1 MiB");
       }
-      return new String(bytes, ISO_8859_1);
+      // A byte order mark, which some editors add, would hide the first block from the parser.
+      return new String(bytes, ISO_8859_1).replace(UTF_8_BYTE_ORDER_MARK, "");
     } catch (NoSuchFileException e) {
       throw new TlsConfigException(file + " does not exist", e);
     } catch (AccessDeniedException e) {
@@ -146,7 +148,7 @@ public final class Pem {
           file
               + " is not a valid PEM file: block "
               + (blocks.size() + 1)
-              + " is incomplete or malformed");
+              + " is incomplete, malformed or of an unsupported type");
     }
     return blocks;
   }

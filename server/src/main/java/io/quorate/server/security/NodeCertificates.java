@@ -77,8 +77,8 @@ public final class NodeCertificates {
   }
 
   /**
-   * Returns the self-signed certificate that ends a chain. An intermediate CA is never trusted
-   * implicitly, because a public CA's would admit the certificates of strangers.
+   * Returns the self-signed certificate that ends a chain. Intermediate CAs and the JDK's roots are
+   * never trusted implicitly, because a public CA would admit the certificates of strangers.
    */
   private static TrustAnchors root(CertifiedKey pair, Path file, String setting) {
     X509Certificate last = pair.chain().getLast();
@@ -86,6 +86,11 @@ public final class NodeCertificates {
       throw new TlsConfigException(
           "%s does not end with a self-signed certificate; set %s to the certificate of its CA (%s)"
               .formatted(file, setting, last.getIssuerX500Principal()));
+    }
+    if (pair.chain().size() > 1 && TrustAnchors.system().certificates().contains(last)) {
+      throw new TlsConfigException(
+          "%s ends with the publicly trusted CA %s, which also issues certificates to others; set %s to the CA of your nodes and clients"
+              .formatted(file, last.getSubjectX500Principal(), setting));
     }
     return new TrustAnchors(List.of(last));
   }
@@ -103,6 +108,10 @@ public final class NodeCertificates {
     if (!Certificates.allowsServerAuth(certificate)) {
       throw invalid(
           file, "does not allow serverAuth in its extended key usage; use a node certificate");
+    }
+    boolean[] keyUsage = certificate.getKeyUsage();
+    if (keyUsage != null && !keyUsage[0]) {
+      throw invalid(file, "does not allow digitalSignature in its key usage, which TLS needs");
     }
     if (!Certificates.coversHost(certificate, host)) {
       throw invalid(

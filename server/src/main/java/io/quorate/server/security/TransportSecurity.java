@@ -120,8 +120,10 @@ public final class TransportSecurity {
         replace(NodeCertificates.load(config));
         loadedFiles = files;
         reloadError = "";
-      } catch (TlsConfigException e) {
-        String error = String.valueOf(e.getMessage());
+      } catch (RuntimeException e) {
+        // No file may stop the node, even if it causes an unexpected exception in a parser.
+        String error =
+            e instanceof TlsConfigException ? String.valueOf(e.getMessage()) : e.toString();
         if (!error.equals(reloadError)) {
           LOG.warn("cannot reload the TLS files, so the previous ones stay in use: {}", error);
         }
