@@ -84,3 +84,35 @@ tests:
             exp_annotations:
               summary: c has no recent backup
               description: quorate status shows the latest backup and any errors.
+  - interval: 1m
+    input_series:
+      # The certificate of n1 is valid for a year and has 20 days left. That of n2 is valid for a day and has 20 hours left.
+      - series: 'quorate_tls_certificate_expiry_timestamp_seconds{cluster="c", node="n1", purpose="server"}'
+        values: '1728000+0x20'
+      - series: 'quorate_tls_certificate_lifetime_seconds{cluster="c", node="n1", purpose="server"}'
+        values: '31536000+0x20'
+      - series: 'quorate_tls_certificate_expiry_timestamp_seconds{cluster="c", node="n2", purpose="server"}'
+        values: '72000+0x20'
+      - series: 'quorate_tls_certificate_lifetime_seconds{cluster="c", node="n2", purpose="server"}'
+        values: '86400+0x20'
+      - series: 'quorate_tls_reload_failing{cluster="c", node="n1"}'
+        values: '0+0x4 1+0x15'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorateCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n1, purpose: server}
+            exp_annotations:
+              summary: The server certificate of n1 expires soon
+              description: Replace the certificate. The node reloads it without a restart.
+      - eval_time: 10m
+        alertname: QuorateCertificateExpiryImminent
+      - eval_time: 7m
+        alertname: QuorateTlsReloadFailing
+      - eval_time: 15m
+        alertname: QuorateTlsReloadFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n1}
+            exp_annotations:
+              summary: n1 has rejected its TLS files
+              description: Run quorate status to see the reason. Do not restart the node until the files are fixed.

@@ -56,3 +56,26 @@ groups:
         annotations:
           summary: "A scheduled backup failed on {{ $labels.node }}"
           description: "See quorate status or the node's log for the error."
+      - alert: QuorateCertificateExpiring
+        # Fires during the last 30 days, or during the last third of a shorter lifetime.
+        expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < clamp_max(quorate_tls_certificate_lifetime_seconds / 3, 30 * 86400)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.purpose }} certificate of {{ $labels.node }} expires soon"
+          description: "Replace the certificate. The node reloads it without a restart."
+      - alert: QuorateCertificateExpiryImminent
+        # Fires during the last 7 days, or during the last tenth of a shorter lifetime.
+        expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < clamp_max(quorate_tls_certificate_lifetime_seconds / 10, 7 * 86400)
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.purpose }} certificate of {{ $labels.node }} is about to expire or has expired"
+          description: "Replace the certificate now. Clients and other nodes reject an expired certificate."
+      - alert: QuorateTlsReloadFailing
+        # A reload fails briefly while only one file of a pair has been replaced.
+        expr: max by (cluster, node) (quorate_tls_reload_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has rejected its TLS files"
+          description: "Run quorate status to see the reason. Do not restart the node until the files are fixed."

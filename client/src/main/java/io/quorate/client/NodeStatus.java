@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import java.util.List;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -32,6 +33,7 @@ import java.util.OptionalLong;
  * @param traffic the replication traffic to the node
  * @param clockOffset the node's wall clock minus the leader's, accurate to half a round trip; empty
  *     if unknown
+ * @param security the node's TLS and access control state; empty if the node is unreachable
  */
 public record NodeStatus(
     String name,
@@ -49,7 +51,8 @@ public record NodeStatus(
     Storage storage,
     Progress progress,
     Traffic traffic,
-    Optional<Duration> clockOffset) {
+    Optional<Duration> clockOffset,
+    Optional<Security> security) {
   /** {@return the address on which the node serves clients, {@code host:port}} */
   public String address() {
     return addresses.grpc();
@@ -232,4 +235,62 @@ public record NodeStatus(
       long checkpointBytesReceived,
       long fullSyncs,
       OptionalLong lastCheckpointBytes) {}
+
+  /** Determines which of a node's connections use TLS. */
+  public enum TlsMode {
+    /** The node accepts and opens only plaintext connections. */
+    DISABLED,
+    /** The node accepts both kinds of connections, and opens plaintext connections. */
+    ALLOW,
+    /** The node accepts both kinds of connections, and opens TLS connections. */
+    PREFER,
+    /** The node accepts and opens only TLS connections. */
+    REQUIRE,
+    /** The server reported a value that this client does not recognize. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Describes a node's TLS and access control state. Immutable.
+   *
+   * @param tlsMode the node's {@code tls.mode} setting
+   * @param authEnforced whether the node enforces access control
+   * @param certificates the certificates that the node uses; empty if TLS is disabled
+   * @param reloadError why the node rejected its changed TLS files and still uses the previous
+   *     ones; empty if the files are in use
+   */
+  public record Security(
+      TlsMode tlsMode,
+      boolean authEnforced,
+      List<Certificate> certificates,
+      Optional<String> reloadError) {
+    /**
+     * Creates the description, and copies the list.
+     *
+     * @param tlsMode the node's {@code tls.mode} setting
+     * @param authEnforced whether the node enforces access control
+     * @param certificates the certificates that the node uses
+     * @param reloadError why the node rejected its changed TLS files
+     */
+    public Security {
+      certificates = List.copyOf(certificates);
+    }
+  }
+
+  /**
+   * Describes a certificate that a node presents or trusts. Immutable.
+   *
+   * @param purpose {@code server} or {@code ca}; or {@code peer} or {@code peer_ca} if the node
+   *     uses separate certificates for other nodes
+   * @param subject the subject's distinguished name, in RFC 2253 format
+   * @param serial the serial number, in hexadecimal
+   * @param expires the end of the validity period
+   */
+  public record Certificate(String purpose, String subject, String serial, Instant expires) {}
 }

@@ -82,6 +82,7 @@ class StateDigestCheckTest {
         new NodeStatus.Progress(
             ReplicaState.CONNECTED, ReplicationLag.ZERO, Optional.empty(), Optional.empty(), true),
         new NodeStatus.Traffic(OptionalLong.empty(), 0, 0, 0, OptionalLong.empty()),
+        Optional.empty(),
         Optional.empty());
   }
 }

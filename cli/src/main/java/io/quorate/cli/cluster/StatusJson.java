@@ -106,6 +106,24 @@ final class StatusJson {
         .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
         .add("log_bytes_sent", traffic.logBytesSent())
         .add("checkpoint_bytes", traffic.lastCheckpointBytes())
-        .add("serves_reads", node.receivesReads());
+        .add("serves_reads", node.receivesReads())
+        .add("security", node.security().map(StatusJson::security));
+  }
+
+  private static Json.Fields security(NodeStatus.Security security) {
+    return Json.fields()
+        .add("tls_mode", security.tlsMode())
+        .add("auth_enforced", security.authEnforced())
+        .add("reload_error", security.reloadError())
+        .add(
+            "certificates", security.certificates().stream().map(StatusJson::certificate).toList());
+  }
+
+  private static Json.Fields certificate(NodeStatus.Certificate certificate) {
+    return Json.fields()
+        .add("purpose", certificate.purpose())
+        .add("subject", certificate.subject())
+        .add("serial", certificate.serial())
+        .add("expires_ms", certificate.expires().toEpochMilli());
   }
 }

@@ -191,6 +191,7 @@ final class StatusTable {
         .health()
         .unreplicated()
         .ifPresent(risk -> text.append(unreplicated(status.leader().orElse("the leader"), risk)));
+    SecuritySummary.of(status.nodes()).ifPresent(line -> text.append(line).append('\n'));
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
     status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {

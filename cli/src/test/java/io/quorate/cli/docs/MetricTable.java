@@ -1,5 +1,9 @@
 package io.quorate.cli.docs;
 
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.security.CertificateExpiry;
+import io.quorate.server.metrics.TlsMetrics;
+import java.time.Instant;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.stream.Collectors.joining;
 
@@ -108,7 +112,9 @@ public final class MetricTable {
           metrics
               .metered(stub(WriteApi.class))
               .writeAll(List.of(WriteRequest.getDefaultInstance()), context, Runnable::run);
-      return metrics.scrape();
+      var expiry = new CertificateExpiry("server", "CN=n1", Instant.EPOCH, Duration.ZERO);
+      return metrics.scrape()
+          + TlsMetrics.scrape("shop", "n1", List.of(expiry), TransportSecurity.DISABLED);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.NodeStatus;
@@ -146,7 +147,24 @@ public final class StatusDecoder {
             count(node.hasCheckpointBytes(), node.getCheckpointBytes())),
         node.hasClockOffsetMs()
             ? Optional.of(Duration.ofMillis(node.getClockOffsetMs()))
-            : Optional.empty());
+            : Optional.empty(),
+        node.hasSecurity() ? Optional.of(security(node.getSecurity())) : Optional.empty());
+  }
+
+  private static NodeStatus.Security security(SecurityStatus security) {
+    return new NodeStatus.Security(
+        constant(security.getTlsMode(), NodeStatus.TlsMode.UNKNOWN),
+        security.getAuthEnforced(),
+        security.getCertificatesList().stream()
+            .map(
+                certificate ->
+                    new NodeStatus.Certificate(
+                        certificate.getPurpose(),
+                        certificate.getSubject(),
+                        certificate.getSerial(),
+                        Instant.ofEpochMilli(certificate.getExpiresMs())))
+            .toList(),
+        text(security.getReloadError()));
   }
 
   /**

@@ -136,7 +136,7 @@ public final class Node implements AutoCloseable {
       this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.serving = new NodeServingState(profile, directory, bootstrap, security.dialFailures());
+      this.serving = new NodeServingState(profile, directory, bootstrap, security);
       AuditLog audit = resources.add(new AuditFile(config.audit(), profile.name())).log();
       this.authorizer =
           new Authorizer(policies::current, config.auth(), audit, InstantSource.system());

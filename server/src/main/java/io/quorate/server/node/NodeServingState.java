@@ -1,5 +1,7 @@
 package io.quorate.server.node;
 
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupScheduler;
@@ -11,7 +13,6 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.EpochWatcher;
-import io.quorate.server.security.DialFailures;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.http.NodeHealth;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class NodeServingState implements NodeHealth {
 
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final DialFailures dialFailures;
+  private final TransportSecurity security;
   private volatile Supplier<Optional<Group>> group = Optional::empty;
   private volatile Supplier<@Nullable String> startupObstacle;
   private volatile boolean stopping;
@@ -44,12 +45,11 @@ final class NodeServingState implements NodeHealth {
   /** The reason why this node has permanently stopped serving, or null if it has not. */
   private volatile @Nullable String retiredReason;
 
-  NodeServingState(
-      NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, DialFailures dialFailures)
+  NodeServingState(NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, TransportSecurity security)
       throws IOException {
     this.profile = profile;
     this.directory = directory;
-    this.dialFailures = dialFailures;
+    this.security = security;
     this.startupObstacle = bootstrap::reason;
     this.retiredReason = directory.haltReason().orElse(null);
   }
@@ -130,7 +130,7 @@ final class NodeServingState implements NodeHealth {
 
   /** Appends the TLS errors that keep this node from reaching others, unless it has retired. */
   private String withDialFailures(String reason) {
-    return dialFailures
+    return security.dialFailures()
         .describe()
         .filter(_ -> retiredReason == null)
         .map(failures -> reason + "; " + failures)
@@ -165,7 +165,11 @@ final class NodeServingState implements NodeHealth {
   }
 
   String metrics() {
-    return open().map(Group::metrics).orElse("");
+    String metrics = open().map(Group::metrics).orElse("");
+    return security.mode().acceptsTls()
+        ? metrics
+            + TlsMetrics.scrape(profile.cluster(), profile.name(), security.expiries(), security)
+        : metrics;
   }
 
   NodeStatus status() {
@@ -179,6 +183,7 @@ final class NodeServingState implements NodeHealth {
             .setState(state())
             .setReason(waitingFor())
             .setVersion(profile.version())
+            .setSecurity(security.status())
             .build()
         : running.status();
   }

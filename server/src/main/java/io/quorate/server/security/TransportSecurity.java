@@ -1,5 +1,9 @@
 package io.quorate.server.security;
 
+import java.util.concurrent.atomic.LongAdder;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.time.Instant;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -42,11 +46,14 @@ public final class TransportSecurity {
   private static final Logger LOG = LoggerFactory.getLogger(TransportSecurity.class);
   private static final String SESSION_KEY = Credentials.class.getName();
   private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final String RELOAD_FAILED =
+      "cannot reload the TLS files, so the previous ones stay in use: ";
 
   private final @Nullable NodeConfig config;
   private final List<Runnable> pollListeners = new CopyOnWriteArrayList<>();
   private final TrustedConnections connections = new TrustedConnections();
   private final DialFailures dialFailures = new DialFailures();
+  private final LongAdder reloadFailures = new LongAdder();
   private volatile @Nullable NodeCertificates certificates;
   private volatile String reloadError = "";
 
@@ -125,9 +132,10 @@ public final class TransportSecurity {
         String error =
             e instanceof TlsConfigException ? String.valueOf(e.getMessage()) : e.toString();
         if (!error.equals(reloadError)) {
-          LOG.warn("cannot reload the TLS files, so the previous ones stay in use: {}", error);
+          LOG.warn("{}{}", RELOAD_FAILED, error);
         }
         reloadError = error;
+        reloadFailures.increment();
       }
     }
     connections.closeUntrusted();
@@ -248,24 +256,60 @@ public final class TransportSecurity {
     }
   }
 
-  /** Returns the TLS fields of the node's status. */
+  /**
+   * Returns the security fields of the node's status. Access control is reported as enforced only
+   * if the configuration requires it; the caller adds the effect of the replicated policy.
+   */
   public SecurityStatus.Builder status() {
     var status =
         SecurityStatus.newBuilder()
             .setTlsMode(mode().name().toLowerCase(Locale.ROOT))
+            .setAuthEnforced(config != null && config.auth().required())
             .setReloadError(reloadError);
+    byPurpose().forEach((purpose, certificates) -> describe(status, purpose, certificates));
+    return status;
+  }
+
+  /** Returns the certificate that expires first for each purpose. Empty if TLS is disabled. */
+  public List<CertificateExpiry> expiries() {
+    return byPurpose().entrySet().stream()
+        .map(entry -> CertificateExpiry.first(entry.getKey(), entry.getValue()))
+        .toList();
+  }
+
+  /** Returns warnings about certificates that expire soon, and about a failed reload. */
+  public List<String> warnings(Instant now) {
+    return Stream.concat(
+            expiries().stream().flatMap(expiry -> expiry.warning(now).stream()),
+            Stream.of(reloadError).filter(error -> !error.isEmpty()).map(RELOAD_FAILED::concat))
+        .toList();
+  }
+
+  /** Returns the number of failed reloads. Rejected files are tried again at every poll. */
+  public long reloadFailures() {
+    return reloadFailures.sum();
+  }
+
+  /** Returns whether the files on disk have been rejected, so that older ones are in use. */
+  public boolean isReloadFailing() {
+    return !reloadError.isEmpty();
+  }
+
+  /** Returns the certificates in use. The peer ones are listed only if they are different. */
+  private Map<String, List<X509Certificate>> byPurpose() {
+    Map<String, List<X509Certificate>> byPurpose = new LinkedHashMap<>();
     NodeCertificates current = certificates;
     if (current != null) {
-      describe(status, "server", current.server().chain());
+      byPurpose.put("server", current.server().chain());
       if (!current.peer().chain().equals(current.server().chain())) {
-        describe(status, "peer", current.peer().chain());
+        byPurpose.put("peer", current.peer().chain());
       }
-      describe(status, "ca", current.clientCa().certificates());
+      byPurpose.put("ca", current.clientCa().certificates());
       if (!current.peerCa().equals(current.clientCa())) {
-        describe(status, "peer_ca", current.peerCa().certificates());
+        byPurpose.put("peer_ca", current.peerCa().certificates());
       }
     }
-    return status;
+    return byPurpose;
   }
 
   private static void describe(

@@ -1,5 +1,8 @@
 package io.quorate.server.metrics;
 
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.security.CertificateExpiry;
+import java.time.Instant;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -231,10 +234,13 @@ class MetricsTest {
     metrics.unreplicatedWrites(Optional::empty);
     metrics.divergence(() -> false);
     metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
-    String text = metrics.scrape();
+    var expiry = new CertificateExpiry("server", "CN=n1", Instant.EPOCH, Duration.ZERO);
+    String text =
+        metrics.scrape()
+            + TlsMetrics.scrape("shop", "n1", List.of(expiry), TransportSecurity.DISABLED);
     var rules = Files.readString(Path.of("..", "deploy", "prometheus", "quorate.rules.yaml"));
     var names = Pattern.compile("quorate_\\w+").matcher(rules).results().toList();
-    assertEquals(10, names.size());
+    assertEquals(15, names.size());
     names.forEach(name -> assertTrue(text.contains("\n" + name.group() + "{"), name::group));
   }
 

@@ -301,6 +301,7 @@ record ClusterStatusSnapshot(
         .addAllWarnings(tooFewVotersWarning().stream().toList())
         .addAllWarnings(asyncLossWarning().stream().toList())
         .addAllWarnings(settingWarnings())
+        .addAllWarnings(AccessControlWarnings.warnings(statuses.values()))
         .addAllWarnings(modeAfterFailover())
         .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
         .addAllNodes(nodes());

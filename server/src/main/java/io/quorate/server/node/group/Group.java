@@ -1,5 +1,6 @@
 package io.quorate.server.node.group;
 
+import java.time.Instant;
 import io.quorate.command.Command;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ClusterStatus;
@@ -82,6 +83,8 @@ public final class Group implements AutoCloseable {
     core.statusFields.add(
         status -> {
           status.addAllSettingWarnings(settingWarnings.current());
+          status.addAllSettingWarnings(node.security().warnings(Instant.now()));
+          status.mergeSecurity(node.security().status().build());
           node.backups().get().ifPresent(status::setBackup);
           status.getSecurityBuilder().setAuthEnforced(node.authorizer().isEnforced());
         });
