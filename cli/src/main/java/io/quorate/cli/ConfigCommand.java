@@ -1,5 +1,11 @@
 package io.quorate.cli;
 
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.security.CertificateExpiry;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ConfigException;
+import io.quorate.tls.TlsConfigException;
+import java.util.List;
 import io.quorate.server.config.ConfigExplainer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -20,7 +26,7 @@ final class ConfigCommand extends CommandGroup {
       description = {
         "Shows the effective settings and the source of each value.",
         "Also shows the resulting failure detection time, the number of failures tolerated, and the"
-            + " longest outage that the retained log covers."
+            + " longest outage that the retained log covers. Checks the TLS files as the node does at startup, and hides values that may contain credentials."
       },
       footer = {"", "Example:", "  quorate config explain --config quorate.yaml --set preset=wan"})
   static final class ConfigExplainCommand extends Subcommand {
@@ -36,11 +42,36 @@ final class ConfigCommand extends CommandGroup {
     @Override
     public Integer call() {
       if (output().json()) {
-        output().line(ConfigExplainer.explainJson(config, settings).strip());
+        var report = ConfigExplainer.explainJson(config, settings);
+        var certificates = report.putArray("certificates");
+        for (var certificate : checkCertificates()) {
+          certificates
+              .addObject()
+              .put("purpose", certificate.purpose())
+              .put("subject", certificate.subject())
+              .put("expires_ms", certificate.expires().toEpochMilli());
+        }
+        output().line(report.toString());
       } else {
         output().text(ConfigExplainer.explain(config, settings).stripTrailing() + "\n");
+        for (var certificate : checkCertificates()) {
+          output()
+              .line(
+                  "           The %s certificate %s is valid until %s."
+                      .formatted(
+                          certificate.purpose(), certificate.subject(), certificate.expires()));
+        }
       }
       return ExitCode.OK;
+    }
+
+    private List<CertificateExpiry> checkCertificates() {
+      try {
+        return TransportSecurity.load(NodeConfig.load(config, System.getenv(), settings))
+            .expiries();
+      } catch (TlsConfigException e) {
+        throw new ConfigException(List.of(String.valueOf(e.getMessage())));
+      }
     }
   }
 }

@@ -74,6 +74,8 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
                catch up from the log. After a longer outage, it downloads a checkpoint.
     Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
                in addition to the heap that the rest of the JVM needs.
+    Security   %s
+               %s
     """
         .formatted(
             config.replication().hasPrimary() ? replicas() : detection(),
@@ -83,7 +85,22 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
             UnitParser.print(config.raft().logRetentionTime()),
             UnitParser.print(writeBytesPerSecond),
             rounded(maxOutageCoveredByLog()),
-            UnitParser.print(memoryBytes()));
+            UnitParser.print(memoryBytes()),
+            encryption(),
+            config.auth().required()
+                ? "Access control is always enforced."
+                : "Access control is enforced only after `quorate auth enable`.");
+  }
+
+  private String encryption() {
+    return switch (config.tls().mode()) {
+      case DISABLED -> "TLS is disabled: anyone who can reach the ports can act as a node.";
+      case ALLOW ->
+          "The ports accept TLS and plaintext, and this node connects to others with plaintext.";
+      case PREFER ->
+          "The ports accept TLS and plaintext, and this node connects to others with TLS.";
+      case REQUIRE -> "All connections use TLS, and other nodes must present a node certificate.";
+    };
   }
 
   private String detection() {

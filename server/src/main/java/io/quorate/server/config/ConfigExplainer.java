@@ -32,7 +32,7 @@ public final class ConfigExplainer {
    * Returns the JSON report for this process's environment and the default write rate. Throws
    * {@link ConfigException} if the configuration is invalid.
    */
-  public static String explainJson(@Nullable Path file, Map<String, String> overrides) {
+  public static ObjectNode explainJson(@Nullable Path file, Map<String, String> overrides) {
     return explainJson(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
   }
 
@@ -66,7 +66,7 @@ public final class ConfigExplainer {
    * Returns the report as a JSON document of the form {@code
    * {"settings":[{"key","value","source","environment","meaning"}],"obsolete":[…],"meaning":{…}}}.
    */
-  public static String explainJson(
+  public static ObjectNode explainJson(
       @Nullable Path file,
       Map<String, String> environment,
       Map<String, String> overrides,
@@ -87,7 +87,7 @@ public final class ConfigExplainer {
     document.set(
         "meaning",
         new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).json());
-    return document.toString();
+    return document;
   }
 
   private static void row(

@@ -57,7 +57,7 @@ final class SettingCatalog {
   static final Setting<String> ON_PROMOTION =
       constant(
           "replication.on_promotion",
-          SettingTypes.LINE,
+          SettingTypes.COMMAND,
           "",
           "A shell command that the node runs once it is the leader and can commit writes, with"
               + " QUORATE_NODE, QUORATE_ADDRESS, QUORATE_EPOCH and QUORATE_TERM in its environment."
@@ -66,7 +66,7 @@ final class SettingCatalog {
   static final Setting<String> ON_DEMOTION =
       constant(
           "replication.on_demotion",
-          SettingTypes.LINE,
+          SettingTypes.COMMAND,
           "",
           "A shell command that the node runs when it loses leadership, with the same environment"
               + " and timeout as replication.on_promotion.");
@@ -75,7 +75,8 @@ final class SettingCatalog {
           "insecure",
           SettingTypes.BOOLEAN,
           false,
-          "Whether to allow unencrypted connections on addresses that other machines can reach.");
+          "Whether to allow unencrypted connections on addresses that other machines can reach."
+              + " Such an address needs this setting unless tls.mode is require.");
   static final Setting<String> LISTEN_HOST =
       byRole(
           "listen.host",
@@ -520,7 +521,7 @@ final class SettingCatalog {
   static final Setting<String> BACKUP_REPOSITORY =
       constant(
           "backup.repository",
-          SettingTypes.LINE,
+          SettingTypes.REPOSITORY,
           "",
           "The repository for scheduled backups: a directory or s3://BUCKET/PREFIX. Scheduled"
               + " backups start once the repository exists. Any node may create a backup, so all"

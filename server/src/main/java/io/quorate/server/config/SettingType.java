@@ -22,4 +22,8 @@ record SettingType<T>(String expected, Function<String, T> parse, Function<T, St
         },
         print);
   }
+
+  SettingType<T> printedAs(Function<T, String> printer) {
+    return new SettingType<>(expected, parse, printer);
+  }
 }

@@ -34,10 +34,27 @@ final class SettingTypes {
 
   /**
    * The type of settings that hold an HTTP or HTTPS URL. An empty string means that the setting is
-   * unset.
+   * unset. Only the scheme, host and port are printed, because the other parts of a webhook URL
+   * often are credentials.
    */
   static final SettingType<String> HTTP_URL =
-      LINE.where("a URL that begins with http:// or https://", SettingTypes::isHttpUrl);
+      LINE.where("a URL that begins with http:// or https://", SettingTypes::isHttpUrl)
+          .printedAs(SettingTypes::printUrl);
+
+  /**
+   * The type of settings that hold a shell command. Only the program is printed, because the
+   * arguments may contain credentials.
+   */
+  static final SettingType<String> COMMAND = LINE.printedAs(SettingTypes::printCommand);
+
+  /** The type of settings that hold a backup repository, whose name appears in logs and status. */
+  static final SettingType<String> REPOSITORY =
+      LINE.where(
+          "a directory or s3://BUCKET/PREFIX, without credentials",
+          text -> !text.matches("[\\w+]+://[^/]*[:@].*"));
+
+  /** The text that replaces a value that may be a secret. */
+  static final String HIDDEN = "(hidden)";
 
   /**
    * The type of settings that hold a region name. An empty string means that the region is
@@ -97,6 +114,29 @@ final class SettingTypes {
               members.stream().map(InitialMember::toString).collect(Collectors.joining(",")));
 
   private SettingTypes() {}
+
+  /** Returns whether error messages must omit an invalid value of this type. */
+  static boolean mayContainSecrets(SettingType<?> type) {
+    return type.equals(HTTP_URL) || type.equals(COMMAND) || type.equals(REPOSITORY);
+  }
+
+  private static String printUrl(String text) {
+    if (text.isEmpty()) {
+      return text;
+    }
+    URI url = URI.create(text);
+    String origin =
+        url.getScheme() + "://" + url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
+    return text.equals(origin) ? text : origin + "/" + HIDDEN;
+  }
+
+  private static String printCommand(String text) {
+    String program = text.split("\\s", 2)[0];
+    if (!program.matches("[\\w./-]*")) {
+      return HIDDEN; // The first word is not a plain path. It may assign a variable.
+    }
+    return text.equals(program) ? text : program + " " + HIDDEN;
+  }
 
   private static boolean isHttpUrl(String text) {
     return text.isEmpty()

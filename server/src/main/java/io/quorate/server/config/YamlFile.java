@@ -86,7 +86,8 @@ final class YamlFile {
       return;
     }
     if (first != JsonToken.START_OBJECT) {
-      problems.add(currentSource() + ": expected keys and values, found " + parser.getText());
+      // The text is not quoted, because the file may be a key or a token that was named by mistake.
+      problems.add(currentSource() + ": expected keys and values, found text or a list");
       return;
     }
     readObject("");

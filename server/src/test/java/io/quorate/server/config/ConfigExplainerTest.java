@@ -1,10 +1,11 @@
 package io.quorate.server.config;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,6 +62,31 @@ class ConfigExplainerTest {
     assertContains(text, "These settings use up to 252MiB");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "backup.ping_url, https://me:s3cret@example.com:81/s3cret?s3cret, https://example.com:81/(hidden)",
+    "replication.on_promotion, /usr/bin/curl -u me:s3cret example.com, /usr/bin/curl (hidden)",
+    "replication.on_demotion, TOKEN=s3cret notify, (hidden)"
+  })
+  void hidesCredentials(String key, String value, String shown) {
+    String text = ConfigExplainer.explain(file, ENVIRONMENT, Map.of(key, value), MIB);
+    assertContains(text, shown);
+    text += ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(key, value), MIB);
+    assertFalse(text.contains("s3cret"), text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"backup.ping_url, example.com/s3cret", "backup.repository, s3://me:s3cret/x@bucket"})
+  void hidesCredentialsInErrors(String key, String value) {
+    String error =
+        assertThrows(
+                ConfigException.class,
+                () -> ConfigExplainer.explain(file, ENVIRONMENT, Map.of(key, value), MIB))
+            .toString();
+    assertContains(error, key + ": expected");
+    assertFalse(error.contains("s3cret"), error);
+  }
+
   @Test
   void pointsOutAnEvenNumberOfVoters() {
     assertContains(
@@ -107,14 +133,14 @@ class ConfigExplainerTest {
     Map<String, String> old = Map.of("raft.step_down_wait", "2s");
     assertContains(explain(old, MIB), "raft.step_down_wait (--set raft.step_down_wait) has no");
     JsonNode json =
-        new ObjectMapper().readTree(ConfigExplainer.explainJson(file, ENVIRONMENT, old, MIB));
+        ConfigExplainer.explainJson(file, ENVIRONMENT, old, MIB);
     assertEquals(1, json.get("obsolete").size());
   }
 
   @Test
   void reportsTheSameValuesAsJson() throws IOException {
     JsonNode json =
-        new ObjectMapper().readTree(ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), MIB));
+        ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), MIB);
     assertEquals(SettingCatalog.ALL.size(), json.get("settings").size());
     JsonNode cluster = json.get("settings").get(0);
     assertEquals("cluster", cluster.get("key").asText());
