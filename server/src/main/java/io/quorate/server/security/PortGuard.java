@@ -94,6 +94,16 @@ public final class PortGuard {
     return new Connection(format(remote), close);
   }
 
+  /** Logs why a connection from host:port was refused, unless too many refusals were logged. */
+  public void logRefusal(String address, String reason) {
+    log.warn("refused a connection to the " + port + " port from", address, reason);
+  }
+
+  /** Returns the reason to log for a failed handshake. */
+  public static String explainHandshakeFailure(Throwable cause) {
+    return TlsFailures.explain(cause).orElse("it closed the connection during the TLS handshake");
+  }
+
   /** Registers a handshake, and returns the oldest one if there are now too many. */
   private synchronized Optional<Connection> startHandshake(Connection connection) {
     handshakes.add(connection);
@@ -155,8 +165,7 @@ public final class PortGuard {
     }
 
     public void onHandshakeFailed(Throwable cause) {
-      logRefusal(
-          TlsFailures.explain(cause).orElse("it closed the connection during the TLS handshake"));
+      logRefusal(explainHandshakeFailure(cause));
     }
 
     public void onTimeout() {
@@ -179,7 +188,7 @@ public final class PortGuard {
 
     private void logRefusal(String reason) {
       if (!refusalLogged.getAndSet(true)) {
-        log.warn("refused a connection to the " + port + " port from", address, reason);
+        PortGuard.this.logRefusal(address, reason);
       }
     }
   }

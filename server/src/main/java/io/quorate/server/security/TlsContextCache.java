@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * context with its own session cache and ticket keys, so no earlier session can be resumed.
  * Thread-safe.
  *
- * @param <T> the context class of the transport's copy of Netty
+ * @param <T> the context class of the transport's TLS library
  */
 public final class TlsContextCache<T> {
   /** Creates a transport's TLS context. */

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import java.util.Map;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
@@ -34,7 +35,17 @@ final class ExchangeHandler extends Handler.Abstract {
 
   @Override
   public boolean handle(Request request, Response response, Callback callback) {
-    begin(request, response, callback).run(router);
+    HttpRequestExchange exchange = begin(request, response, callback);
+    if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
+      exchange.run(router);
+    } else {
+      exchange.fail(
+          new HttpException(
+              400,
+              ErrorCode.INVALID_ARGUMENT,
+              "this port requires TLS, but the request was sent in plaintext; use https://",
+              Map.of("Connection", "close")));
+    }
     return true;
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import org.eclipse.jetty.io.ssl.SslConnection;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -46,8 +47,12 @@ final class HeaderTimeout implements Runnable {
     Map<EndPoint, Snapshot> updated = new HashMap<>();
     for (EndPoint client : connector.getConnectedEndPoints()) {
       Connection connection = client.getConnection();
-      Snapshot latest =
-          new Snapshot(connection.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
+      // Count the encrypted bytes, so that a TLS record that arrives slowly is noticed as well.
+      Connection http =
+          connection instanceof SslConnection tls
+              ? tls.getSslEndPoint().getConnection()
+              : connection;
+      Snapshot latest = new Snapshot(http.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
       Snapshot before = snapshots.getOrDefault(client, latest);
       if (before.requests != latest.requests || before.bytes == latest.bytes) {
         updated.put(client, latest);

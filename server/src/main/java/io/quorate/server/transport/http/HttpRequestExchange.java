@@ -161,7 +161,8 @@ final class HttpRequestExchange {
             request.getHeaders().get(HttpHeader.AUTHORIZATION)));
   }
 
-  private @Nullable SSLSession tlsSession() {
+  /** Returns the connection's TLS session, or null for a plaintext connection. */
+  @Nullable SSLSession tlsSession() {
     return request.getConnectionMetaData().getConnection().getEndPoint()
             instanceof SslConnection.SslEndPoint encrypted
         ? encrypted.getSslConnection().getSSLEngine().getSession()

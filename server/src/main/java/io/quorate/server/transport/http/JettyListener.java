@@ -47,11 +47,14 @@ final class JettyListener implements AutoCloseable {
    */
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
     Server server = new Server(createThreadPool());
+    ProtocolDetector detector = ProtocolDetector.create(config, Math.max(1, MAX_CONNECTIONS / 2));
     ServerConnector connector =
         new ServerConnector(
-            server, null, null, null, 0, 1, new HttpConnectionFactory(createHttpConfiguration()));
+            server, null, null, null, 0, 1, detector, new HttpConnectionFactory(createHttpConfiguration()));
     connector.setHost(config.host());
     connector.setPort(config.port());
+    // With the default of 50, the kernel drops a probe's connection during a burst of others.
+    connector.setAcceptQueueSize(MAX_CONNECTIONS);
     connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
     server.addBean(createConnectionLimit(connector));
@@ -65,6 +68,7 @@ final class JettyListener implements AutoCloseable {
       throw StartupException.port("HTTP", config.host(), config.port(), "listen.http_port", e);
     }
     new HeaderTimeout(connector, config.clientTimeout()).run();
+    detector.followReloads(connector);
     return listener;
   }
 
