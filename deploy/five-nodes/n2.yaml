@@ -16,6 +16,11 @@ members:
 preset: wan         # longer timeouts, for round trips of up to a few hundred milliseconds between sites
 raft:
   log_retention_bytes: 4GiB   # lets a site catch up from the log after a long partition, without a full sync
-insecure: true
+tls:                # create the files with `quorate certs create`; see README.md
+  cert_path: /etc/quorate/tls/n2.pem
+  key_path: /etc/quorate/tls/n2-key.pem
+  ca_path: /etc/quorate/tls/ca.pem
+auth:
+  required: true    # every request needs a client certificate or a token
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
 # membership.allow_bootstrap: false

@@ -11,6 +11,11 @@ members:            # the initial voters; use the same list, in the same order, 
   - n2=10.0.0.2:7400
   - n3=10.0.0.3:7400
 preset: lan
-insecure: true      # allows unencrypted remote connections; TLS is not supported yet, so keep the network private
+tls:                # create the files with `quorate certs create`; see README.md
+  cert_path: /etc/quorate/tls/n2.pem
+  key_path: /etc/quorate/tls/n2-key.pem
+  ca_path: /etc/quorate/tls/ca.pem
+auth:
+  required: true    # every request needs a client certificate or a token
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:
 # membership.allow_bootstrap: false

@@ -39,6 +39,7 @@ class DeployExamplesTest {
     assertEquals(nodes, configs.stream().map(config -> config.node().name()).distinct().count());
     assertEquals(nodes, configs.getFirst().members().size());
     for (NodeConfig config : configs) {
+      assertSecured(config);
       assertTrue(
           config
               .members()
@@ -60,12 +61,13 @@ class DeployExamplesTest {
     for (JsonNode service : services) {
       Map<String, String> environment = new HashMap<>();
       service
-          .get("environment")
+          .path("environment")
           .properties()
           .forEach(entry -> environment.put(entry.getKey(), entry.getValue().asText()));
       if (environment.containsKey("QUORATE_NODE_NAME")) {
         NodeConfig config =
             NodeConfig.load(directory.resolve("quorate.yaml"), environment, Map.of());
+        assertSecured(config);
         addresses.add(config.grpcAddress());
         assertEquals(3, config.members().size());
       }
@@ -80,5 +82,11 @@ class DeployExamplesTest {
         .matcher(Files.readString(Path.of("../docs/guides/runbooks.md")))
         .results()
         .forEach(option -> assertTrue(unit.contains(option.group()), option.group()));
+  }
+
+  private static void assertSecured(NodeConfig config) {
+    assertEquals(TlsMode.REQUIRE, config.tls().mode());
+    assertTrue(config.auth().required());
+    assertTrue(config.tls().cert().orElseThrow().endsWith(config.node().name() + ".pem"));
   }
 }
