@@ -1,13 +1,13 @@
 package io.quorate.cli;
 
-import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.security.CertificateExpiry;
-import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ConfigException;
-import io.quorate.tls.TlsConfigException;
-import java.util.List;
 import io.quorate.server.config.ConfigExplainer;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.security.CertificateExpiry;
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.tls.TlsConfigException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,8 @@ final class ConfigCommand extends CommandGroup {
       description = {
         "Shows the effective settings and the source of each value.",
         "Also shows the resulting failure detection time, the number of failures tolerated, and the"
-            + " longest outage that the retained log covers. Checks the TLS files as the node does at startup, and hides values that may contain credentials."
+            + " longest outage that the retained log covers. Checks the TLS files as the node does"
+            + " at startup, and hides values that may contain credentials."
       },
       footer = {"", "Example:", "  quorate config explain --config quorate.yaml --set preset=wan"})
   static final class ConfigExplainCommand extends Subcommand {

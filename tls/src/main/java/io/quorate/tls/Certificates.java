@@ -30,10 +30,14 @@ public final class Certificates {
 
   private Certificates() {}
 
-  /** Returns the subject's common name (CN), or empty unless it has exactly one that is not blank. */
+  /**
+   * Returns the subject's common name (CN), or empty unless it has exactly one that is not blank.
+   */
   public static Optional<String> commonName(X509Certificate certificate) {
     List<String> names = subject(certificate, BCStyle.CN);
-    return names.size() == 1 && !names.get(0).isBlank() ? Optional.of(names.get(0)) : Optional.empty();
+    return names.size() == 1 && !names.get(0).isBlank()
+        ? Optional.of(names.get(0))
+        : Optional.empty();
   }
 
   /** Returns the subject's organizations (O), sorted. */

@@ -15,11 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CertificateAuthorityTest {
-  private static final Instant TOMORROW = Instant.now().plusSeconds(86_400);
-  private static final CertificateAuthority CA = CertificateAuthority.create("shop", TOMORROW);
+  private static final Instant EXPIRES = Instant.parse("2100-01-01T00:00:00Z");
+  private static final CertificateAuthority CA = CertificateAuthority.create("shop", EXPIRES);
   private static final X509Certificate NODE =
-      CA.issueNode("n1", List.of("db1", "*.example.com", "10.0.0.1", "::1"), TOMORROW)
-          .certificate();
+      CA.issueNode("n1", List.of("db1", "*.example.com", "10.0.0.1", "::1"), EXPIRES).certificate();
 
   @Test
   void aNodeCertificateCanServeAndConnect() throws CertificateException {
@@ -29,7 +28,7 @@ class CertificateAuthorityTest {
     X509Certificate[] chain = {NODE};
     CA.anchors().trustManager().checkServerTrusted(chain, "ECDHE_ECDSA");
     CA.anchors().trustManager().checkClientTrusted(chain, "EC");
-    var other = CertificateAuthority.create("shop", TOMORROW).anchors();
+    var other = CertificateAuthority.create("shop", EXPIRES).anchors();
     assertThrows(
         CertificateException.class, () -> other.trustManager().checkClientTrusted(chain, "EC"));
     other.and(CA.anchors()).trustManager().checkClientTrusted(chain, "EC");
@@ -37,7 +36,7 @@ class CertificateAuthorityTest {
 
   @Test
   void aClientCertificateCannotServe() {
-    X509Certificate client = CA.issueClient("alice", TOMORROW).certificate();
+    X509Certificate client = CA.issueClient("alice", EXPIRES).certificate();
     assertTrue(Certificates.allowsClientAuth(client));
     assertFalse(Certificates.allowsServerAuth(client));
     assertEquals(List.of(), Certificates.hosts(client));
@@ -46,7 +45,7 @@ class CertificateAuthorityTest {
   @Test
   void aBlankCommonNameIsNoName() {
     assertEquals(
-        Optional.empty(), Certificates.commonName(CA.issueClient(" ", TOMORROW).certificate()));
+        Optional.empty(), Certificates.commonName(CA.issueClient(" ", EXPIRES).certificate()));
   }
 
   @ParameterizedTest

@@ -37,9 +37,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests reading and writing keys and certificates in the formats that common tools produce. */
 class PemTest {
-  private static final Instant TOMORROW = Instant.now().plusSeconds(86_400);
-  private static final CertificateAuthority CA = CertificateAuthority.create("shop", TOMORROW);
-  private static final CertifiedKey NODE = CA.issueNode("n1", List.of("db1"), TOMORROW);
+  private static final Instant EXPIRES = Instant.parse("2100-01-01T00:00:00Z");
+  private static final CertificateAuthority CA = CertificateAuthority.create("shop", EXPIRES);
+  private static final CertifiedKey NODE = CA.issueNode("n1", List.of("db1"), EXPIRES);
 
   @TempDir Path directory;
 
@@ -139,7 +139,7 @@ class PemTest {
     generator.initialize(bits);
     KeyPair keys = generator.generateKeyPair();
     var name = new X500Name("CN=test");
-    var date = Date.from(TOMORROW);
+    var date = Date.from(EXPIRES);
     var certificate =
         new JcaX509v3CertificateBuilder(name, BigInteger.ONE, date, date, name, keys.getPublic())
             .build(new JcaContentSignerBuilder("SHA256withECDSA").build(CA.root().key()));

@@ -1,9 +1,5 @@
 package io.quorate.cli.docs;
 
-import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.security.CertificateExpiry;
-import io.quorate.server.metrics.TlsMetrics;
-import java.time.Instant;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.stream.Collectors.joining;
 
@@ -18,16 +14,20 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.metrics.Metrics;
+import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.security.CertificateExpiry;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.state.StateAccess;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.NodeStatus;
@@ -13,6 +12,7 @@ import io.quorate.client.ResyncStatus;
 import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.status.ClusterStatusSummarizer;
 import java.time.Duration;

@@ -347,7 +347,9 @@ public final class BackupScheduler implements AutoCloseable {
         LOG.warn("the backup succeeded, but backup.ping_url returned status {}", status);
       }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("the backup succeeded, but calling backup.ping_url failed: {}", e.toString().replace(config.pingUrl(), "(hidden)"));
+      LOG.warn(
+          "the backup succeeded, but calling backup.ping_url failed: {}",
+          e.toString().replace(config.pingUrl(), "(hidden)"));
     }
   }
 

@@ -178,7 +178,15 @@ final class SettingResolver {
     } catch (IllegalArgumentException | ArithmeticException e) {
       problems.add(
           "%s: expected %s, found \"%s\" (%s)"
-              .formatted(key.name(), key.type().expected(), SettingTypes.mayContainSecrets(key.type()) ? SettingTypes.HIDDEN : given.text(), given.source()));
+              .formatted(
+                  key.name(),
+                  key.type().expected(),
+                  SettingTypes.mayContainSecrets(key.type())
+                      ? SettingTypes.HIDDEN
+                      : SettingTypes.mayContainSecrets(key.type())
+                          ? SettingTypes.HIDDEN
+                          : given.text(),
+                  given.source()));
     }
   }
 

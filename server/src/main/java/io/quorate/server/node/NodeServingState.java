@@ -1,7 +1,5 @@
 package io.quorate.server.node;
 
-import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupScheduler;
@@ -9,10 +7,12 @@ import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.election.LeadershipHooks.Observation;
 import io.quorate.server.config.ReplicationRole;
+import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.http.NodeHealth;
 import java.io.IOException;
@@ -45,7 +45,8 @@ final class NodeServingState implements NodeHealth {
   /** The reason why this node has permanently stopped serving, or null if it has not. */
   private volatile @Nullable String retiredReason;
 
-  NodeServingState(NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, TransportSecurity security)
+  NodeServingState(
+      NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, TransportSecurity security)
       throws IOException {
     this.profile = profile;
     this.directory = directory;
@@ -130,7 +131,8 @@ final class NodeServingState implements NodeHealth {
 
   /** Appends the TLS errors that keep this node from reaching others, unless it has retired. */
   private String withDialFailures(String reason) {
-    return security.dialFailures()
+    return security
+        .dialFailures()
         .describe()
         .filter(_ -> retiredReason == null)
         .map(failures -> reason + "; " + failures)

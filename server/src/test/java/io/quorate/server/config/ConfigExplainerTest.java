@@ -1,8 +1,8 @@
 package io.quorate.server.config;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -64,7 +64,8 @@ class ConfigExplainerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "backup.ping_url, https://me:s3cret@example.com:81/s3cret?s3cret, https://example.com:81/(hidden)",
+    "backup.ping_url, https://me:s3cret@example.com:81/s3cret?s3cret,"
+        + " https://example.com:81/(hidden)",
     "replication.on_promotion, /usr/bin/curl -u me:s3cret example.com, /usr/bin/curl (hidden)",
     "replication.on_demotion, TOKEN=s3cret notify, (hidden)"
   })
@@ -132,15 +133,13 @@ class ConfigExplainerTest {
   void reportsObsoleteSettings() throws IOException {
     Map<String, String> old = Map.of("raft.step_down_wait", "2s");
     assertContains(explain(old, MIB), "raft.step_down_wait (--set raft.step_down_wait) has no");
-    JsonNode json =
-        ConfigExplainer.explainJson(file, ENVIRONMENT, old, MIB);
+    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, old, MIB);
     assertEquals(1, json.get("obsolete").size());
   }
 
   @Test
   void reportsTheSameValuesAsJson() throws IOException {
-    JsonNode json =
-        ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), MIB);
+    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), MIB);
     assertEquals(SettingCatalog.ALL.size(), json.get("settings").size());
     JsonNode cluster = json.get("settings").get(0);
     assertEquals("cluster", cluster.get("key").asText());

@@ -1,8 +1,5 @@
 package io.quorate.server.metrics;
 
-import io.quorate.server.security.TransportSecurity;
-import io.quorate.server.security.CertificateExpiry;
-import java.time.Instant;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -36,12 +33,15 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.security.CertificateExpiry;
+import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.state.StateAccess;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

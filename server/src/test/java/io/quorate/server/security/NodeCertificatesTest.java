@@ -52,7 +52,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the startup checks, the classification of certificates, and reloading. */
 class NodeCertificatesTest {
+  // The certificates are shared by all tests, and need only the approximate time.
+  @SuppressWarnings("TimeInStaticInitializer")
   private static final Instant NOW = Instant.now();
+
   private static final Instant NEXT_YEAR = NOW.plus(365, DAYS);
   private static final String HOST = "db1.example.com";
   private static final CertificateAuthority CA = CertificateAuthority.create("shop", NEXT_YEAR);

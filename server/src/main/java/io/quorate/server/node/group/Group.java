@@ -1,6 +1,5 @@
 package io.quorate.server.node.group;
 
-import java.time.Instant;
 import io.quorate.command.Command;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ClusterStatus;
@@ -31,6 +30,7 @@ import io.quorate.server.transport.peer.GrpcPeerStatusClient;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Optional;
 

@@ -1,6 +1,5 @@
 package io.quorate.server.transport.http;
 
-import org.eclipse.jetty.io.ssl.SslConnection;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -8,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Connector;
 
 /**
@@ -52,7 +52,8 @@ final class HeaderTimeout implements Runnable {
           connection instanceof SslConnection tls
               ? tls.getSslEndPoint().getConnection()
               : connection;
-      Snapshot latest = new Snapshot(http.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
+      Snapshot latest =
+          new Snapshot(http.getMessagesIn(), connection.getBytesIn(), System.nanoTime());
       Snapshot before = snapshots.getOrDefault(client, latest);
       if (before.requests != latest.requests || before.bytes == latest.bytes) {
         updated.put(client, latest);

@@ -50,7 +50,14 @@ final class JettyListener implements AutoCloseable {
     ProtocolDetector detector = ProtocolDetector.create(config, Math.max(1, MAX_CONNECTIONS / 2));
     ServerConnector connector =
         new ServerConnector(
-            server, null, null, null, 0, 1, detector, new HttpConnectionFactory(createHttpConfiguration()));
+            server,
+            null,
+            null,
+            null,
+            0,
+            1,
+            detector,
+            new HttpConnectionFactory(createHttpConfiguration()));
     connector.setHost(config.host());
     connector.setPort(config.port());
     // With the default of 50, the kernel drops a probe's connection during a burst of others.

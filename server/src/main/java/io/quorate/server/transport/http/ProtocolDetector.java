@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
-import io.quorate.server.security.PortGuard;
 import com.google.common.collect.Comparators;
+import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.TransportSecurity;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
@@ -47,10 +47,13 @@ final class ProtocolDetector extends DetectorConnectionFactory {
     TransportSecurity security = config.security();
     PortGuard log = new PortGuard("HTTP", security);
     BiConsumer<EndPoint, String> onRefused =
-        (client, reason) -> log.logRefusal(PortGuard.format(client.getRemoteSocketAddress()), reason);
+        (client, reason) ->
+            log.logRefusal(PortGuard.format(client.getRemoteSocketAddress()), reason);
     var handshakes =
         new PendingHandshakes(
-            maxHandshakes, Comparators.min(PortGuard.HANDSHAKE_TIMEOUT, config.clientTimeout()), onRefused);
+            maxHandshakes,
+            Comparators.min(PortGuard.HANDSHAKE_TIMEOUT, config.clientTimeout()),
+            onRefused);
     return new ProtocolDetector(
         security,
         handshakes,

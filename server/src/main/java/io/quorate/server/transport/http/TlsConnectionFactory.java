@@ -1,8 +1,8 @@
 package io.quorate.server.transport.http;
 
-import io.quorate.server.security.TlsContextCache;
-import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.NodeCertificates;
+import io.quorate.server.security.PortGuard;
+import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -32,7 +32,6 @@ final class TlsConnectionFactory extends SslConnectionFactory {
   private final TlsContextCache<SSLContext> contexts;
   private final PendingHandshakes handshakes;
   private final BiConsumer<EndPoint, String> onRefused;
-
 
   TlsConnectionFactory(
       TransportSecurity security,

@@ -38,9 +38,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests TLS on the HTTP port. The certificate does not name the address that clients use. */
 class JettyTlsTest {
-  private static final Instant TOMORROW = Instant.now().plusSeconds(86_400);
-  private static final CertificateAuthority CA = CertificateAuthority.create("shop", TOMORROW);
-  private static final CertificateAuthority OTHER = CertificateAuthority.create("shop", TOMORROW);
+  private static final Instant EXPIRES = Instant.parse("2100-01-01T00:00:00Z");
+  private static final CertificateAuthority CA = CertificateAuthority.create("shop", EXPIRES);
+  private static final CertificateAuthority OTHER = CertificateAuthority.create("shop", EXPIRES);
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
   private static final byte[] PROBE = "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(US_ASCII);
   private static final int TLS_HANDSHAKE_RECORD = 0x16;
@@ -85,10 +85,10 @@ class JettyTlsTest {
   void aClientCertificateIsOptionalButMustBeValid(String protocol) throws Exception {
     start("require", LONG_TIMEOUT);
     assertServed(connect(client(), protocol));
-    assertServed(connect(client(CA.issueClient("alice", TOMORROW)), protocol));
+    assertServed(connect(client(CA.issueClient("alice", EXPIRES)), protocol));
     for (CertifiedKey invalid :
         List.of(
-            OTHER.issueClient("alice", TOMORROW),
+            OTHER.issueClient("alice", EXPIRES),
             CA.issueClient("alice", Instant.now().minusSeconds(5)))) {
       Socket socket = connect(client(invalid), protocol);
       assertThrows(IOException.class, () -> assertServed(socket));
@@ -99,7 +99,7 @@ class JettyTlsTest {
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void noSessionIsResumedAfterAReload(String protocol) throws Exception {
     start("require", LONG_TIMEOUT);
-    SSLContext client = client(CA.issueClient("alice", TOMORROW));
+    SSLContext client = client(CA.issueClient("alice", EXPIRES));
     SSLSocket established = connect(client, protocol);
     assertServed(established);
 
@@ -116,8 +116,8 @@ class JettyTlsTest {
     start("require", LONG_TIMEOUT);
     trust(CA.anchors().and(OTHER.anchors()));
     security.poll();
-    Socket removed = connect(client(OTHER.issueClient("mallory", TOMORROW)));
-    Socket kept = connect(client(CA.issueClient("alice", TOMORROW)));
+    Socket removed = connect(client(OTHER.issueClient("mallory", EXPIRES)));
+    Socket kept = connect(client(CA.issueClient("alice", EXPIRES)));
     assertServed(removed);
     assertServed(kept);
 
@@ -178,14 +178,14 @@ class JettyTlsTest {
                     "tls.cert_path", directory.resolve("n1.pem").toString(),
                     "tls.key_path", directory.resolve("n1-key.pem").toString(),
                     "tls.ca_path", directory.resolve("ca.pem").toString())));
-    HttpConfig plain = FakeNode.config(0, FakeNode.NO_TOKEN);
+    HttpConfig plain = FakeNode.config(0, FakeNode.LOCAL_ACCESS);
     var config =
         new HttpConfig(plain.host(), 0, security, plain.access(), clientTimeout, 1024, "", 0);
     port = resources.add(FakeNode.startServer(config, NodeStatus.getDefaultInstance())).port();
   }
 
   private CertifiedKey renew() throws IOException {
-    CertifiedKey pair = CA.issueNode("n1", List.of("db1"), TOMORROW);
+    CertifiedKey pair = CA.issueNode("n1", List.of("db1"), EXPIRES);
     pair.write(directory.resolve("n1.pem"), directory.resolve("n1-key.pem"));
     return pair;
   }
