@@ -3,6 +3,10 @@ package io.quorate.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import io.quorate.auth.AuthTable;
+import io.quorate.command.Result;
+import io.quorate.command.Requester;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
@@ -114,6 +118,18 @@ class FormatTest {
       assertTrue(view.recordedResult(SESSION, 3).isEmpty());
       assertEquals(119, view.recordedResult(SESSION, 4).orElseThrow().index());
       assertEquals(121, view.recordedResult(SESSION, 5).orElseThrow().index());
+    }
+  }
+
+  @Test
+  void anOldStateHasTheInitialPolicyAndSessionsWithoutOwners() {
+    try (var driver = new Driver(directory.resolve("state"))) {
+      
+      var write = new ProposedCommand(SESSION, 5, 3, put("kept/5"));
+      var results = driver.engine.apply(4, 121, new Entry(driver.engine.timeMs(), 0, List.of(write.by(new Requester("alice", true)), write)));
+      assertEquals(Result.Reason.SESSION_EXPIRED, Driver.reason(results.getFirst().result()));
+      assertInstanceOf(Result.PutDone.class, results.getLast().result());
+      assertEquals(AuthTable.INITIAL_POLICY, driver.engine.authPolicy());
     }
   }
 

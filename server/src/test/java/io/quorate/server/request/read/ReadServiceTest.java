@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.Caller;
 import com.google.protobuf.ByteString;
 import io.quorate.command.LeaseOperation;
 import io.quorate.proto.v1.Consistency;
@@ -656,6 +658,18 @@ class ReadServiceTest {
         Failures.of(eventual(ReadRequest.newBuilder().setGet(Get.getDefaultInstance()))).getCode());
     assertEquals(
         ErrorCode.INVALID_ARGUMENT, Failures.of(eventual(ReadRequest.newBuilder())).getCode());
+  }
+
+  @Test
+  void aRestrictedCallerDoesNotSeeOtherLeases() {
+    replica.apply(5, 11, new LeaseOperation.Grant(7, 60_000));
+    var alice = Caller.SELF.authorizedAs(new Principal("alice", "", "", true));
+    var call = new RequestContext(context.deadline(), alice);
+    var read = ReadRequest.newBuilder().setOptions(at(Consistency.EVENTUAL));
+    read.getLeaseGetBuilder().setLeaseId(7);
+    assertFalse(service.read(read.build(), call).join().getLease().getFound());
+    read.getLeaseListBuilder().setLimit(1);
+    assertEquals(0, service.read(read.build(), call).join().getLeases().getLeasesCount());
   }
 
   @Test

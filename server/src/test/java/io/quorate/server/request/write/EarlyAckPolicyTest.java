@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.command.Requester;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -35,7 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
  * succeeds when a storage engine applies it later.
  */
 class EarlyAckPolicyTest {
-  private static final Bytes KEY = Bytes.utf8("key");
+  private static final Requester OWNER = new Requester("owner", true);
+ private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
 
   private final long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -133,7 +135,7 @@ class EarlyAckPolicyTest {
     return switch (random.nextInt(80)) {
       case 0, 1, 2 -> {
         sequence = acknowledged = 0;
-        yield ProposedCommand.of(new SessionOperation.Open("", ++session));
+        yield ProposedCommand.of(new SessionOperation.Open("", ++session)).by(OWNER);
       }
       case 3 -> ProposedCommand.of(new SessionOperation.Close(session));
       case 4 -> ProposedCommand.of(new SessionOperation.Resolve(session, sequence + 2));
@@ -147,6 +149,8 @@ class EarlyAckPolicyTest {
       case 10, 11 ->
           new ProposedCommand(session, Math.max(1, sequence - random.nextInt(4)), 0, PUT);
       case 12 -> ProposedCommand.of(PUT);
+ case 13, 14 -> inSession(PUT).by(new Requester("other", true));
+ case 15, 16, 17, 18 -> inSession(PUT).by(OWNER);
       default -> inSession(PUT);
     };
   }

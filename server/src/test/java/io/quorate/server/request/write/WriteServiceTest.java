@@ -6,6 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.CompletionException;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.Caller;
+import io.quorate.command.Requester;
 import com.google.protobuf.ByteString;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
@@ -44,7 +50,9 @@ class WriteServiceTest {
               .setOpenSession(OpenSession.newBuilder().setClient("c").setSessionId(7)));
 
   private final List<Command> logged = new CopyOnWriteArrayList<>();
-  private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
+  private final List<Requester> requesters = new CopyOnWriteArrayList<>();
+ private volatile int entryVersion = Entry.VERSION;
+ private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final Ticker ticker = new Ticker();
   private final CompletableFuture<Void> memberVersionsKnown = new CompletableFuture<>();
   private Supplier<CompletableFuture<Void>> memberVersions = () -> memberVersionsKnown;
@@ -52,7 +60,7 @@ class WriteServiceTest {
       new Proposer(
           group,
           new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
-          () -> Entry.VERSION,
+          () -> entryVersion,
           () -> 0,
           System::currentTimeMillis,
           (commands, bytes) -> {},
@@ -74,6 +82,7 @@ class WriteServiceTest {
     group.proposals =
         entry -> {
           entry.commands().forEach(proposed -> logged.add(proposed.command()));
+ entry.commands().forEach(proposed -> requesters.add(proposed.requester()));
           return CompletableFuture.completedFuture(
               new CommittedEntry(
                   new TermIndex(2, logged.size()),
@@ -137,6 +146,36 @@ class WriteServiceTest {
     assertInstanceOf(IllegalStateException.class, replies.get(1).exceptionNow());
     replies.getFirst().join();
     replies.getLast().join();
+  }
+
+  private CompletableFuture<WriteReply> writeAsAlice(WriteRequest request, boolean restricted) {
+    var caller = Caller.SELF.authorizedAs(new Principal("alice", "", "", restricted));
+    var call = new RequestContext(Deadline.after(Duration.ofSeconds(30)), caller);
+    return service.writeAll(List.of(request), call, Runnable::run).getFirst();
+  }
+
+  @Test
+  void logsTheUserOnlyIfItAffectsTheResult() {
+    memberVersionsKnown.complete(null);
+    WriteRequest put =
+        write(Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k"))));
+    writeAsAlice(OPEN, false).join();
+    writeAsAlice(put, false).join();
+    writeAsAlice(put, true).join();
+    assertEquals(
+        List.of(new Requester("alice", false), Requester.NONE, new Requester("alice", true)),
+        requesters);
+  }
+
+  @Test
+  void anOlderEntryVersionOmitsTheOwnerButNeverARestriction() {
+    entryVersion = Entry.ACCESS_CONTROL - 1;
+    memberVersionsKnown.complete(null);
+    writeAsAlice(OPEN, false).join();
+    var failure = assertThrows(CompletionException.class, writeAsAlice(OPEN, true)::join);
+    var error = assertInstanceOf(RequestException.class, failure.getCause()).error();
+    assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
+    assertEquals(List.of(Requester.NONE), requesters);
   }
 
   @Test
