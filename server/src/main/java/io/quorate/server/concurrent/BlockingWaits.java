@@ -19,7 +19,7 @@ public final class BlockingWaits {
   /**
    * Waits for the future and returns its result.
    *
-   * @param fallbackOutcome the outcome to report if the deadline passes first or the wait is
+   * @param fallbackOutcome the outcome to report if the failure is unexpected, the deadline passes first or the wait is
    *     interrupted
    * @param operation the name of the operation, for error messages
    */

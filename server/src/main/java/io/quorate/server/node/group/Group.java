@@ -162,9 +162,11 @@ public final class Group implements AutoCloseable {
     if (policies.isCatchingUp() && !leader.isEmpty() && !core.isLeader()) {
       new GrpcPeerStatusClient(core.peerConnections)
           .fetchStatus(leader, Duration.ofSeconds(1))
-          .thenApply(status -> Optional.of(status.getSecurity().getAuthEnforced()))
+          .thenApply(Optional::of)
           .exceptionally(_ -> Optional.empty())
           .join()
+          .filter(NodeStatus::getLeaderReady)
+          .map(status -> status.getSecurity().getAuthEnforced())
           .ifPresent(policies::onLeaderStatus);
     }
   }

@@ -1,5 +1,7 @@
 package io.quorate.server.node.group;
 
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.raft.ratis.RatisGroup;
@@ -23,6 +25,13 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
     boolean open =
         core.witness ? core.state.isOpen() : core.state.query(e -> describe(e, status)).isPresent();
     core.statusFields.forEach(fields -> fields.accept(status));
+    // A new member serves without access control while its leader reports none, so a leader that
+    // has not caught up must not report that.
+    AuthPolicyStore policies = core.node.policies();
+    if ((core.isLeader() && policies.isCatchingUp())
+        || policies.current().filter(AuthPolicy::getEnabled).isPresent()) {
+      status.getSecurityBuilder().setAuthEnforced(true);
+    }
     if (core.witness && NodeRole.of(status) == NodeRole.FOLLOWER) {
       status.setRole(NodeRole.WITNESS.label());
     } else if (core.witness && NodeRole.of(status) == NodeRole.LEADER) {
