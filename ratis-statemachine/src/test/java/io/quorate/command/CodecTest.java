@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.v1.AuthChange;
 import com.google.protobuf.UnknownFieldSet;
 import io.quorate.proto.internal.v1.LogCommand;
 import io.quorate.proto.internal.v1.LogEntry;
+import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
@@ -90,7 +90,7 @@ class CodecTest {
           new Command.RecordElection(
               1, 2, "a", "b", "timeout", "why", -1, 5, 6, new ElectionDetails("gc", 2, 0, 3, true)),
           new Command.DigestMark(),
- new Command.ChangeAuth(AuthChange.newBuilder().setSetEnabled(false).build()),
+          new Command.ChangeAuth(AuthChange.newBuilder().setSetEnabled(false).build()),
           new Command.Configure(1, 2, 3, 4, 5, 6),
           new Command.Noop(),
           new Command.SetReplicas(new ReplicaSet("a", Set.of("a", "b"), 2, "semi-sync", 1, true)));

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.quorate.auth.AuthTable;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
@@ -15,7 +19,6 @@ import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.Result.Reason;
-import io.quorate.auth.AuthTable;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthRole;
@@ -25,18 +28,16 @@ import io.quorate.proto.v1.Grant;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.RoleBinding;
 import io.quorate.proto.v1.UserLimits;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
-import io.quorate.store.StateDirectory;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import java.util.List;
-import java.util.Collections;
-import java.util.stream.IntStream;
+import io.quorate.store.StateDirectory;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AuthPolicyTest extends EngineFixture {
@@ -124,11 +125,17 @@ class AuthPolicyTest extends EngineFixture {
     assertRejected(Reason.ALREADY_EXISTS, "role \"app\"", change().setCreateRole(role("app")));
     assertRejected(Reason.ALREADY_EXISTS, TOKEN_ID, change().setCreateToken(TOKEN));
     assertRejected(Reason.NOT_FOUND, "role \"x\"", change().setCreateUser(user("bob", "x")));
-    assertRejected(Reason.NOT_FOUND, "user \"x\"", change().setCreateToken(TOKEN.toBuilder().setUser("x")));
-    assertRejected(Reason.NOT_FOUND, "role \"admin\"", change().setRevokeRole(binding("alice", "admin")));
-    assertRejected(Reason.NOT_FOUND, "read on key prefix \"x\"", change().setRemoveGrants(role("app", READ_APP, prefix("x"))));
+    assertRejected(
+        Reason.NOT_FOUND, "user \"x\"", change().setCreateToken(TOKEN.toBuilder().setUser("x")));
+    assertRejected(
+        Reason.NOT_FOUND, "role \"admin\"", change().setRevokeRole(binding("alice", "admin")));
+    assertRejected(
+        Reason.NOT_FOUND,
+        "read on key prefix \"x\"",
+        change().setRemoveGrants(role("app", READ_APP, prefix("x"))));
     assertRejected(Reason.NOT_FOUND, "token", change().setRevokeToken("f".repeat(16)));
-    assertRejected(Reason.INVALID, "in the past", change().setCreateToken(TOKEN.toBuilder().setExpiresMs(1)));
+    assertRejected(
+        Reason.INVALID, "in the past", change().setCreateToken(TOKEN.toBuilder().setExpiresMs(1)));
     assertRejected(Reason.REFUSED, "built in", change().setDeleteRole("admin"));
     assertRejected(Reason.REFUSED, "built in", change().setAddGrants(role("admin", READ_APP)));
   }
@@ -162,7 +169,8 @@ class AuthPolicyTest extends EngineFixture {
             change().setAddGrants(role("app", write.setCluster(true).build())),
             change().setAddGrants(role("app", write.setCollection("a*secret").build())))) {
       var error =
-          assertThrows(InvalidCommandException.class, () -> new Command.ChangeAuth(invalid.build()));
+          assertThrows(
+              InvalidCommandException.class, () -> new Command.ChangeAuth(invalid.build()));
       assertFalse(error.toString().contains("secret"), error::toString);
     }
   }
@@ -171,7 +179,8 @@ class AuthPolicyTest extends EngineFixture {
   void unknownFieldsAreNotStored() {
     var field = UnknownFieldSet.Field.newBuilder().addVarint(1).build();
     var unknown = UnknownFieldSet.newBuilder().addField(99, field).build();
-    apply(change().setAddGrants(role("app", READ_APP.toBuilder().setUnknownFields(unknown).build())));
+    apply(
+        change().setAddGrants(role("app", READ_APP.toBuilder().setUnknownFields(unknown).build())));
     assertEquals(role("app", READ_APP).build(), policy().getRoles(1));
   }
 

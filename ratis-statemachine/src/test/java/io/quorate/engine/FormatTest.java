@@ -1,12 +1,10 @@
 package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import io.quorate.auth.AuthTable;
-import io.quorate.command.Result;
-import io.quorate.command.Requester;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
@@ -14,6 +12,8 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Requester;
+import io.quorate.command.Result;
 import io.quorate.store.StoreOptions;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -124,9 +124,16 @@ class FormatTest {
   @Test
   void anOldStateHasTheInitialPolicyAndSessionsWithoutOwners() {
     try (var driver = new Driver(directory.resolve("state"))) {
-      
+
       var write = new ProposedCommand(SESSION, 5, 3, put("kept/5"));
-      var results = driver.engine.apply(4, 121, new Entry(driver.engine.timeMs(), 0, List.of(write.by(new Requester("alice", true)), write)));
+      var results =
+          driver.engine.apply(
+              4,
+              121,
+              new Entry(
+                  driver.engine.timeMs(),
+                  0,
+                  List.of(write.by(new Requester("alice", true)), write)));
       assertEquals(Result.Reason.SESSION_EXPIRED, Driver.reason(results.getFirst().result()));
       assertInstanceOf(Result.PutDone.class, results.getLast().result());
       assertEquals(AuthTable.INITIAL_POLICY, driver.engine.authPolicy());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
@@ -14,8 +15,8 @@ import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.command.Result.Reason;
+import io.quorate.command.SessionOperation;
 import io.quorate.lease.LeaseInfo;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -19,8 +19,8 @@ public final class BlockingWaits {
   /**
    * Waits for the future and returns its result.
    *
-   * @param fallbackOutcome the outcome to report if the failure is unexpected, the deadline passes first or the wait is
-   *     interrupted
+   * @param fallbackOutcome the outcome to report if the failure is unexpected, the deadline passes
+   *     first or the wait is interrupted
    * @param operation the name of the operation, for error messages
    */
   public static <T> T result(

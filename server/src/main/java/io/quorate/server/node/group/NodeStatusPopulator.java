@@ -1,12 +1,12 @@
 package io.quorate.server.node.group;
 
-import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
 import java.util.Optional;

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.server.api.Principal;
-import io.quorate.server.api.Caller;
 import com.google.protobuf.ByteString;
 import io.quorate.command.LeaseOperation;
 import io.quorate.proto.v1.Consistency;
@@ -22,7 +20,9 @@ import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.GroupIdCodec;
+import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.Leadership;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.command.Requester;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -13,6 +12,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class EarlyAckPolicyTest {
   private static final Requester OWNER = new Requester("owner", true);
- private static final Bytes KEY = Bytes.utf8("key");
+  private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
 
   private final long seed = Long.getLong("quorate.seed", System.nanoTime());
@@ -149,8 +149,8 @@ class EarlyAckPolicyTest {
       case 10, 11 ->
           new ProposedCommand(session, Math.max(1, sequence - random.nextInt(4)), 0, PUT);
       case 12 -> ProposedCommand.of(PUT);
- case 13, 14 -> inSession(PUT).by(new Requester("other", true));
- case 15, 16, 17, 18 -> inSession(PUT).by(OWNER);
+      case 13, 14 -> inSession(PUT).by(new Requester("other", true));
+      case 15, 16, 17, 18 -> inSession(PUT).by(OWNER);
       default -> inSession(PUT);
     };
   }

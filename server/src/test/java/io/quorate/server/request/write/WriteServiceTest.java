@@ -6,26 +6,25 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.concurrent.CompletionException;
-import io.quorate.proto.v1.ErrorCode;
-import io.quorate.server.api.Deadline;
-import io.quorate.server.api.Principal;
-import io.quorate.server.api.Caller;
-import io.quorate.command.Requester;
 import com.google.protobuf.ByteString;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.LeaseOperation;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaseGrant;
 import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.Ticker;
@@ -35,6 +34,7 @@ import io.quorate.server.transport.peer.FakeGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -51,8 +51,8 @@ class WriteServiceTest {
 
   private final List<Command> logged = new CopyOnWriteArrayList<>();
   private final List<Requester> requesters = new CopyOnWriteArrayList<>();
- private volatile int entryVersion = Entry.VERSION;
- private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
+  private volatile int entryVersion = Entry.VERSION;
+  private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final Ticker ticker = new Ticker();
   private final CompletableFuture<Void> memberVersionsKnown = new CompletableFuture<>();
   private Supplier<CompletableFuture<Void>> memberVersions = () -> memberVersionsKnown;
@@ -82,7 +82,7 @@ class WriteServiceTest {
     group.proposals =
         entry -> {
           entry.commands().forEach(proposed -> logged.add(proposed.command()));
- entry.commands().forEach(proposed -> requesters.add(proposed.requester()));
+          entry.commands().forEach(proposed -> requesters.add(proposed.requester()));
           return CompletableFuture.completedFuture(
               new CommittedEntry(
                   new TermIndex(2, logged.size()),

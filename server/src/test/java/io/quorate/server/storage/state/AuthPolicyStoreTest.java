@@ -4,17 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.quorate.command.TermIndex;
+
 import io.quorate.auth.AuthTable;
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.AuthPolicy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import io.quorate.cluster.TermHistory;
 
 class AuthPolicyStoreTest {
   private static final AuthPolicy INITIAL = AuthTable.INITIAL_POLICY;
