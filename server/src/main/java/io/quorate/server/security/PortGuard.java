@@ -164,6 +164,7 @@ public final class PortGuard {
           security.connections().watch(address, () -> security.isStillTrusted(session), close);
     }
 
+    /** Logs a TLS error. A client that merely disconnects, as in a shutdown, is not logged. */
     public void onHandshakeFailed(Throwable cause) {
       logRefusal(explainHandshakeFailure(cause));
     }
