@@ -128,7 +128,11 @@ public final class RaftServerHost implements AutoCloseable {
             .build();
     FastEventLoopShutdown.install(server);
     this.connections =
-        new PeerConnections(server, settings.compress(), new RatisTls(peers.security())::channelTo);
+        new PeerConnections(
+            server,
+            settings.compress(),
+            peers.security().mode().dialsTls(),
+            new RatisTls(peers.security())::channelTo);
   }
 
   private static ThreadGroup threadGroup(FatalErrorHandler handler) {

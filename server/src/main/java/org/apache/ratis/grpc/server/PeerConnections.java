@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;
 
+  private final boolean connectEarly;
+
   private final Queue<GrpcServerProtocolClient> clients = new ConcurrentLinkedQueue<>();
 
   private final Map<String, LongAdder> bytesSent = new ConcurrentHashMap<>();
@@ -51,10 +54,16 @@ public final class PeerConnections {
    *
    * @param server a server that has no groups yet
    * @param compress whether to compress log entries; heartbeats are never compressed
+   * @param connectEarly whether to connect as soon as a peer is reachable, and stay connected. This
+   *     keeps TLS handshakes out of elections
    * @param channels returns a channel builder with the transport security for an address
    */
   public PeerConnections(
-      RaftServer server, boolean compress, Function<String, NettyChannelBuilder> channels) {
+      RaftServer server,
+      boolean compress,
+      boolean connectEarly,
+      Function<String, NettyChannelBuilder> channels) {
+    this.connectEarly = connectEarly;
     int window = GrpcConfigKeys.flowControlWindow(server.getProperties(), _ -> {}).getSizeInt();
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
     PrivateFieldAccessor.<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
@@ -79,12 +88,15 @@ public final class PeerConnections {
    * Replaces the plaintext channels that Ratis has created, before they connect. Ratis has no hook
    * for its channel builder, so the settings that it applies are repeated here.
    */
-  private static void replaceChannels(
-      GrpcServerProtocolClient client, NettyChannelBuilder builder) {
+  private void replaceChannels(GrpcServerProtocolClient client, NettyChannelBuilder builder) {
     if (read(client, "pool") != null) {
       throw new IllegalStateException("Ratis' stub pool is not supported, because it bypasses TLS");
     }
     builder.proxyDetector(_ -> null).disableRetry();
+    if (connectEarly) {
+      // gRPC treats a timeout of more than 30 days as none.
+      builder.idleTimeout(365, TimeUnit.DAYS);
+    }
     if (read(client, "eventLoopGroup") instanceof EventLoopGroup group) {
       builder.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
     }
@@ -194,15 +206,21 @@ public final class PeerConnections {
    */
   public void closeAll() {
     for (GrpcServerProtocolClient client : clients) {
-      Stream.of("channel", "hbChannel")
-          .map(field -> read(client, field))
-          .flatMap(Stream::ofNullable)
-          .forEach(channel -> ((ManagedChannel) channel).shutdownNow());
+      channels(client).forEach(ManagedChannel::shutdownNow);
     }
   }
 
   /** Resets the reconnect backoff, so that the next call to the peer connects immediately. */
   public void resetBackoff(String peer) throws IOException {
-    connections.getProxy(RaftPeerId.valueOf(peer)).resetConnectBackoff();
+    GrpcServerProtocolClient client = connections.getProxy(RaftPeerId.valueOf(peer));
+    client.resetConnectBackoff();
+    if (connectEarly) {
+      channels(client).forEach(channel -> channel.getState(/* requestConnection= */ true));
+    }
+  }
+
+  private static Stream<ManagedChannel> channels(GrpcServerProtocolClient client) {
+    return Stream.of("channel", "hbChannel")
+        .flatMap(field -> Stream.ofNullable((ManagedChannel) read(client, field)));
   }
 }
