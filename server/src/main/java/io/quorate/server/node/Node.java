@@ -136,11 +136,11 @@ public final class Node implements AutoCloseable {
       this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.serving = new NodeServingState(profile, directory, bootstrap, security);
       AuditLog audit = resources.add(new AuditFile(config.audit(), profile.name())).log();
       this.authorizer =
           new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
       resources.add(authorizer.startRevocationChecks(policies));
+      this.serving = new NodeServingState(profile, directory, bootstrap, security, authorizer);
       this.peers =
           new PeerVerifier(
               security, new KnownMembers(profile, directory, serving), authorizer::deniedPeer);

@@ -12,6 +12,7 @@ import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.transport.http.NodeHealth;
@@ -38,6 +39,7 @@ final class NodeServingState implements NodeHealth {
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final TransportSecurity security;
+  private final Authorizer authorizer;
   private volatile Supplier<Optional<Group>> group = Optional::empty;
   private volatile Supplier<@Nullable String> startupObstacle;
   private volatile boolean stopping;
@@ -46,11 +48,16 @@ final class NodeServingState implements NodeHealth {
   private volatile @Nullable String retiredReason;
 
   NodeServingState(
-      NodeProfile profile, DataDirectory directory, Bootstrap bootstrap, TransportSecurity security)
+      NodeProfile profile,
+      DataDirectory directory,
+      Bootstrap bootstrap,
+      TransportSecurity security,
+      Authorizer authorizer)
       throws IOException {
     this.profile = profile;
     this.directory = directory;
     this.security = security;
+    this.authorizer = authorizer;
     this.startupObstacle = bootstrap::reason;
     this.retiredReason = directory.haltReason().orElse(null);
   }
@@ -185,7 +192,7 @@ final class NodeServingState implements NodeHealth {
             .setState(state())
             .setReason(waitingFor())
             .setVersion(profile.version())
-            .setSecurity(security.status())
+            .setSecurity(security.status().setAuthEnforced(authorizer.isEnforced()))
             .build()
         : running.status();
   }

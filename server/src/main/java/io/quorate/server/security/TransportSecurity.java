@@ -256,15 +256,11 @@ public final class TransportSecurity {
     }
   }
 
-  /**
-   * Returns the security fields of the node's status. Access control is reported as enforced only
-   * if the configuration requires it; the caller adds the effect of the replicated policy.
-   */
+  /** Returns the TLS fields of the node's status. */
   public SecurityStatus.Builder status() {
     var status =
         SecurityStatus.newBuilder()
             .setTlsMode(mode().name().toLowerCase(Locale.ROOT))
-            .setAuthEnforced(config != null && config.auth().required())
             .setReloadError(reloadError);
     byPurpose().forEach((purpose, certificates) -> describe(status, purpose, certificates));
     return status;

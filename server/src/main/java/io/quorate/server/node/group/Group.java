@@ -84,9 +84,9 @@ public final class Group implements AutoCloseable {
         status -> {
           status.addAllSettingWarnings(settingWarnings.current());
           status.addAllSettingWarnings(node.security().warnings(Instant.now()));
-          status.mergeSecurity(node.security().status().build());
+          status.setSecurity(
+              node.security().status().setAuthEnforced(node.authorizer().isEnforced()));
           node.backups().get().ifPresent(status::setBackup);
-          status.getSecurityBuilder().setAuthEnforced(node.authorizer().isEnforced());
         });
     core.metrics.backups(node.backups());
     core.metrics.accessControl(node.authorizer().denials(), node.authorizer().audit()::dropped);
