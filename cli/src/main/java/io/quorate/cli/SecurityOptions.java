@@ -24,8 +24,8 @@ final class SecurityOptions {
       names = "--tls",
       scope = ScopeType.INHERIT,
       description =
-          "Connects with TLS, which the next four options and https:// endpoints also imply. With"
-              + " `up`, secures the local cluster.")
+          "Connects with TLS. Implied by --cacert, --tls-cert, --token-file and https:// endpoints."
+ + " With `up`, secures the local cluster.")
   private boolean tls;
 
   @Option(
