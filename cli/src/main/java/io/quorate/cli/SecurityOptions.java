@@ -25,7 +25,7 @@ final class SecurityOptions {
       scope = ScopeType.INHERIT,
       description =
           "Connects with TLS. Implied by --cacert, --tls-cert, --token-file and https:// endpoints."
- + " With `up`, secures the local cluster.")
+              + " With `up`, secures the local cluster.")
   private boolean tls;
 
   @Option(

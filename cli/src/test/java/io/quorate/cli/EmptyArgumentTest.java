@@ -66,7 +66,8 @@ class EmptyArgumentTest {
               return spec.args().stream()
                   .filter(arg -> arg.arity().max() > 0)
                   // Global options behave alike everywhere, so one command covers them.
-                  .filter(arg -> !arg.inherited() || spec.qualifiedName().equals("quorate kv delete"))
+                  .filter(
+                      arg -> !arg.inherited() || spec.qualifiedName().equals("quorate kv delete"))
                   .map(arg -> new Argument(name(spec, arg), line(spec, arg)));
             });
   }

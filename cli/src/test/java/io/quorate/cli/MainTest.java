@@ -216,6 +216,7 @@ class MainTest {
   @Test
   void endpointsHelpMentionsTheHttpPrefix() {
     var result = CliResult.of("status", "--help");
-    assertTrue(result.out().replaceAll("\\s", "").contains("http://orhttps://prefix"), result::toString);
+    assertTrue(
+        result.out().replaceAll("\\s", "").contains("http://orhttps://prefix"), result::toString);
   }
 }

@@ -43,7 +43,8 @@ class CertsCommandsTest {
     assertTrue(created.out().contains("cert_path: " + tls.certificate("n1")), created::toString);
     for (var name : List.of("ca", "n1", "admin")) {
       assertEquals(
-          PosixFilePermissions.fromString("rw-------"), Files.getPosixFilePermissions(tls.key(name)));
+          PosixFilePermissions.fromString("rw-------"),
+          Files.getPosixFilePermissions(tls.key(name)));
     }
     var shown =
         JsonDocument.of(

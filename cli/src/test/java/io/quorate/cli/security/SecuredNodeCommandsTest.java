@@ -149,7 +149,8 @@ class SecuredNodeCommandsTest {
   void neverFallsBackToPlaintext() {
     try (var plaintext = new FakeCluster()) {
       for (var option : new String[] {"--tls", "--endpoints=https://" + plaintext.address(0)}) {
-        expect(ExitCode.UNHEALTHY, plaintext.run(option, "kv", "put", "a", "1", "--timeout=300ms"));
+        var result = expect(ExitCode.FAILED, plaintext.run(option, "kv", "put", "a", "1"));
+        assertTrue(result.err().contains("does not use TLS"), result::toString);
       }
     }
   }
