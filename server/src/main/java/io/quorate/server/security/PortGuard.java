@@ -166,7 +166,7 @@ public final class PortGuard {
 
     /** Logs a TLS error. A client that merely disconnects, as in a shutdown, is not logged. */
     public void onHandshakeFailed(Throwable cause) {
-      logRefusal(explainHandshakeFailure(cause));
+      TlsFailures.explain(cause).ifPresent(this::logRefusal);
     }
 
     public void onTimeout() {
