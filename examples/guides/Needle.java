@@ -5,7 +5,9 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.WriteConcern;
 import io.quorate.embedded.EmbeddedNode;
+import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
@@ -14,10 +16,20 @@ import java.util.Map;
  * The section comments are the guide's headings. The script needle.sh runs this class.
  */
 class Needle {
+  /** Returns a builder for a node with the files that `quorate certs create` wrote. */
+  static EmbeddedNodeBuilder withTls(String name) {
+    return Quorate.embedded()
+        .name(name)
+        .tls(
+            Path.of("tls", name + ".pem"),
+            Path.of("tls", name + "-key.pem"),
+            Path.of("tls/ca.pem"));
+  }
+
   static void main() throws Exception {
-    // Primary-Replica Setup
-    try (EmbeddedNode primary = Quorate.embedded().primary().start();
-        EmbeddedNode replica = Quorate.embedded().replicaOf(primary.address()).start()) {
+    // Primary-Replica Setup, with TLS between the nodes
+    try (EmbeddedNode primary = withTls("primary").primary().start();
+        EmbeddedNode replica = withTls("replica").replicaOf(primary.address()).start()) {
       primary.client().kv().put("doc1", "text");
 
       // Replication Lag
@@ -27,7 +39,6 @@ class Needle {
       // Failover
       replica.promoteToPrimary();
       replica.demoteToReplica(primary.name());
-      // LATER: TLS between nodes
     }
 
     // Setting Up a Raft Cluster

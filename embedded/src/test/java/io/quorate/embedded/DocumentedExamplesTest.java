@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Kv;
+import io.quorate.tls.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,6 +54,22 @@ class DocumentedExamplesTest {
         EmbeddedNode third = Quorate.embedded().name("n3").join(first.address()).start()) {
       second.client().kv().put("user:1", "Ada");
       assertEquals("Ada", third.client().kv().get("user:1").valueString().orElseThrow());
+    }
+  }
+
+  @Test
+  void secured(@TempDir Path dir) throws IOException {
+    Path cert = dir.resolve("n1.pem");
+    Path key = dir.resolve("n1-key.pem");
+    Path ca = dir.resolve("ca.pem");
+    Instant expires = Instant.now().plusSeconds(3600);
+    var authority = CertificateAuthority.create("test", expires);
+    authority.root().write(ca, dir.resolve("ca-key.pem"));
+    authority.issueNode("n1", List.of("127.0.0.1"), expires).write(cert, key);
+
+    EmbeddedNodeBuilder builder = Quorate.embedded().name("n1").tls(cert, key, ca).requireAuth();
+    try (EmbeddedNode node = builder.start()) {
+      node.client().admin().auth().createUser("shop", List.of());
     }
   }
 

@@ -1,0 +1,175 @@
+package io.quorate.embedded;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.Auth;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.client.Grant;
+import io.quorate.client.IssuedToken;
+import io.quorate.client.Permission;
+import io.quorate.client.PermissionDeniedException;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.TlsOptions;
+import io.quorate.client.UnauthenticatedException;
+import io.quorate.client.internal.ClientImpl;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.BackupJob;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import io.quorate.tls.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the Java client against embedded nodes that require TLS and authentication. */
+@Timeout(120)
+class SecuredNodeTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Instant FUTURE = Instant.parse("2100-01-01T00:00:00Z");
+  private static final CertificateAuthority CA = CertificateAuthority.create("test", FUTURE);
+
+  @TempDir static Path dir;
+  private static EmbeddedNode node;
+  private static Auth auth;
+
+  @BeforeAll
+  static void start() throws IOException {
+    CA.root().write(dir.resolve("ca.pem"), dir.resolve("ca-key.pem"));
+    node = secured("n1").start();
+    auth = node.client().admin().withTimeout(TIMEOUT).auth();
+    auth.createRole(
+        "app",
+        List.of(Grant.keys(Permission.ADMIN, "app/"), Grant.collection(Permission.ADMIN, "app-*")));
+    auth.createUser("app", List.of("app"));
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  private static EmbeddedNodeBuilder secured(String name) throws IOException {
+    Path certificate = dir.resolve(name + ".pem");
+    Path key = dir.resolve(name + "-key.pem");
+    CA.issueNode(name, List.of("127.0.0.1"), FUTURE).write(certificate, key);
+    return Quorate.embedded().name(name).tls(certificate, key, dir.resolve("ca.pem")).requireAuth();
+  }
+
+  private static QuorateClientBuilder plaintext() {
+    return QuorateClient.builder().endpoints(node.address()).timeout(TIMEOUT);
+  }
+
+  private static QuorateClientBuilder anonymous() {
+    return plaintext().tls(TlsOptions.trusting(dir.resolve("ca.pem")));
+  }
+
+  private static QuorateClient app() {
+    return anonymous().token(auth.createToken("app", "test").secret()).build();
+  }
+
+  private static void assertRefused(QuorateClientBuilder builder, String expected) {
+    try (QuorateClient client = builder.build()) {
+      String message =
+          assertThrows(UnauthenticatedException.class, () -> client.kv().put("app/a", "1"))
+              .details()
+              .message();
+      assertTrue(message.contains(expected) && !message.contains("timed out"), message);
+    }
+  }
+
+  @Test
+  void grantsOnAPrefixSufficeForKeysLeasesAndCollections() {
+    try (QuorateClient client = app()) {
+      client.awaitReady(TIMEOUT);
+      assertEquals("app", client.admin().auth().whoAmI().name());
+      var write = client.kv().put("app/a", "1").write();
+      assertTrue(client.resolve(write.operationId()).applied());
+      assertEquals("1", client.kv().get("app/a").valueString().orElseThrow());
+      assertEquals(1, client.kv().deletePrefix("app/").deleted());
+
+      long lease = client.leases().grant(TIMEOUT).id();
+      var _ = client.leases().revoke(lease);
+
+      var documents = client.collection("app-docs");
+      documents.create(CollectionOptions.vectors(2, DistanceMetric.COSINE));
+      documents.insert("a", new float[] {1, 0}, Map.of());
+      assertEquals(1, documents.search(new float[] {1, 0}, 1).hits().size());
+
+      assertThrows(PermissionDeniedException.class, () -> client.kv().get("other"));
+      assertThrows(PermissionDeniedException.class, () -> client.admin().status());
+    }
+  }
+
+  @Test
+  void clientsWithoutValidCredentialsAreToldWhy() throws IOException {
+    assertRefused(plaintext(), "the node requires TLS");
+    assertRefused(anonymous(), "token");
+    Path certificate = dir.resolve("stranger.pem");
+    Path key = dir.resolve("stranger-key.pem");
+    CertificateAuthority.create("other", FUTURE)
+        .issueClient("admin", FUTURE)
+        .write(certificate, key);
+    assertRefused(
+        plaintext()
+            .tls(
+                TlsOptions.trusting(dir.resolve("ca.pem")).withClientCertificate(certificate, key)),
+        "rejected the client certificate");
+  }
+
+  @Test
+  void aTokenIsRotatedThroughItsFileUntilItIsRevoked() throws IOException {
+    IssuedToken first = auth.createToken("app", "first");
+    IssuedToken second = auth.createToken("app", "second");
+    Path file = Files.writeString(dir.resolve("token"), first.secret());
+    try (QuorateClient client = anonymous().tokenFile(file).build()) {
+      var _ = client.kv().delete("app/b");
+      Files.writeString(file, second.secret());
+      auth.revokeToken(first.id());
+      var _ = client.kv().delete("app/b");
+
+      auth.revokeToken(second.id());
+      assertThrows(UnauthenticatedException.class, () -> client.kv().get("app/b"));
+    }
+  }
+
+  @Test
+  void onlyAnAdministratorCanDownloadABackup() throws Exception {
+    var status = node.clusterStatus();
+    var store = BackupStore.open(dir.resolve("backups").toString(), null, ProgressListener.NONE);
+    var from = new BackupJob.Source(status.cluster(), status.groupId(), "n1", node.address(), 1);
+    try (var source = new BackupSnapshotDownloader(((ClientImpl) node.client())::openChannel)) {
+      assertFalse(new BackupJob(store, source).run(from).backup().files().isEmpty());
+    }
+    try (QuorateClient client = app();
+        var source = new BackupSnapshotDownloader(((ClientImpl) client)::openChannel)) {
+      var denied =
+          assertThrows(RequestException.class, () -> new BackupJob(store, source).run(from));
+      assertEquals(ErrorCode.PERMISSION_DENIED, denied.error().getCode());
+    }
+  }
+
+  @Test
+  void aNodeJoinsWithItsOwnCertificate() throws IOException {
+    try (EmbeddedNode first = secured("a").start();
+        EmbeddedNode second = secured("b").join(first.address()).start()) {
+      second.client().kv().withTimeout(TIMEOUT).put("a", "1");
+      assertEquals("node", second.client().admin().auth().whoAmI().method());
+    }
+  }
+}
