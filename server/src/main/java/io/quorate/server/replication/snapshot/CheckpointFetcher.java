@@ -270,13 +270,21 @@ public final class CheckpointFetcher implements AutoCloseable {
             address,
             failures,
             e);
-        if (failures >= config.attempts()) {
+        // A denial is retried once, in case the node had not applied a new grant or token yet.
+        boolean denied = isDenial(e) && failures > 1 && nodes.apply(node + 1).equals(address);
+        if (denied || failures >= config.attempts()) {
           throw e;
         }
         node = progress ? node : node + 1;
         TimeUnit.NANOSECONDS.sleep(backoff.delay(failures - 1));
       }
     }
+  }
+
+  private static boolean isDenial(Exception failure) {
+    return failure instanceof RequestException e
+        && (e.error().getCode() == ErrorCode.UNAUTHENTICATED
+            || e.error().getCode() == ErrorCode.PERMISSION_DENIED);
   }
 
   private StagedCheckpoint fetchFrom(String address, String groupId, Requirement requirement)
