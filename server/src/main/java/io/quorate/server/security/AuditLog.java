@@ -33,7 +33,10 @@ public final class AuditLog {
   static final int DENIALS_PER_SECOND = 100;
 
   private static final int MAX_TEXT_LENGTH = 512;
-  private static final Pattern URL_CREDENTIALS = Pattern.compile("://[^@\\s]{1,256}@");
+
+  /** Matches the secret part of a token, and the credentials in a URL. */
+  private static final Pattern SECRETS =
+      Pattern.compile("(?<=qt_[0-9a-f]{16})_[\\w-]+|(?<=://)[^@\\s]{1,256}@");
 
   private final String node;
   private final Predicate<String> sink;
@@ -139,8 +142,8 @@ public final class AuditLog {
     }
   }
 
-  /** Shortens text from a request, and removes the credentials from any URL in it. */
+  /** Shortens text from a request, and removes secrets that a caller has put there by mistake. */
   static String sanitize(String text) {
-    return Ascii.truncate(URL_CREDENTIALS.matcher(text).replaceAll("://"), MAX_TEXT_LENGTH, "...");
+    return Ascii.truncate(SECRETS.matcher(text).replaceAll(""), MAX_TEXT_LENGTH, "...");
   }
 }
