@@ -213,10 +213,12 @@ public final class WriteForwarder implements WriteApi {
         sent.add(write);
         last = last.orLater(write.deadline);
         long remainingMs = Math.max(1, write.deadline.remaining().toMillis());
-        forward.addCallers(write.caller);
         forward.addWrites(
             write.request.toBuilder().setTimeoutMs((int) Math.min(remainingMs, Integer.MAX_VALUE)));
       }
+    }
+    if (sent.stream().anyMatch(ForwardedWrite::hasIdentity)) {
+      sent.forEach(write -> forward.addCallers(write.caller));
     }
     if (!sent.isEmpty()) {
       Executor replyExecutor = sent.getFirst().replyExecutor;
@@ -339,6 +341,10 @@ public final class WriteForwarder implements WriteApi {
       this.deadline = deadline;
       this.replyExecutor = replyExecutor;
       this.retryDeadline = deadline.orEarlier(Deadline.after(RETRY_TIMEOUT));
+    }
+
+    boolean hasIdentity() {
+      return !caller.getUser().isEmpty() || !caller.getNode().isEmpty();
     }
 
     /**
