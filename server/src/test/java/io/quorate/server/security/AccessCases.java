@@ -1,0 +1,243 @@
+package io.quorate.server.security;
+
+import static io.quorate.server.security.AccessCases.Need.ADMIN_CLUSTER;
+import static io.quorate.server.security.AccessCases.Need.ADMIN_COLLECTIONS;
+import static io.quorate.server.security.AccessCases.Need.READ_CLUSTER;
+import static io.quorate.server.security.AccessCases.Need.READ_DOCUMENTS;
+import static io.quorate.server.security.AccessCases.Need.READ_KEYS;
+import static io.quorate.server.security.AccessCases.Need.WRITE_DOCUMENTS;
+import static io.quorate.server.security.AccessCases.Need.WRITE_KEYS;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists a request for every gRPC method, HTTP route and nested form, with the permissions that it
+ * needs. This table is the specification of access control; it is independent of the server's
+ * rules.
+ *
+ * <p>Requests may contain placeholders, which {@link AccessControlTest} fills in: $LEASE and
+ * $SESSION belong to the allowed user, $NEW is an unused name, $OLD is an existing collection,
+ * $GROUP is the group's ID, and $SNAPSHOT is an open snapshot.
+ */
+final class AccessCases {
+  /** A permission, and the grant that gives it. */
+  enum Need {
+    READ_KEYS("permission: READ key_prefix: 'a/'"),
+    WRITE_KEYS("permission: WRITE key_prefix: 'a/'"),
+    READ_DOCUMENTS("permission: READ collection: 'docs'"),
+    WRITE_DOCUMENTS("permission: WRITE collection: 'docs'"),
+    ADMIN_COLLECTIONS("permission: ADMIN collection: 'new*'"),
+    READ_CLUSTER("permission: READ cluster: true"),
+    ADMIN_CLUSTER("permission: ADMIN cluster: true");
+
+    final String grant;
+
+    Need(String grant) {
+      this.grant = grant;
+    }
+  }
+
+  /**
+   * One request.
+   *
+   * @param method the gRPC method, or null for an HTTP request
+   * @param result a pattern for the code that a caller with the permissions receives. Requests that
+   *     would change the cluster have arguments that the service rejects
+   */
+  record Case(
+      @Nullable MethodDescriptor<?, ?> method, String request, Set<Need> needs, String result) {
+    @Override
+    public String toString() {
+      return (method == null ? "" : method.getFullMethodName() + " ") + request;
+    }
+  }
+
+  private static final String OK = "OK";
+  private static final String FAILED = "PRECONDITION_FAILED";
+  private static final String REJECTED = "INVALID_ARGUMENT|NOT_FOUND|REFUSED";
+  private static final String VERSION = "precondition { version: 99999 }";
+  private static final String FILTER = "filter { fields { name: 'text' value { text: 'x' } } }";
+
+  final List<Case> all = new ArrayList<>();
+
+  AccessCases() {
+    keys();
+    documents();
+    transactions();
+    administration();
+    http();
+  }
+
+  private void keys() {
+    step("put { key: 'a/k' value: 'v' precondition {} }", WRITE_KEYS);
+    step("put { key: 'a/k' return_previous: true }", WRITE_KEYS, READ_KEYS);
+    step("delete { key: 'a/k' }", WRITE_KEYS);
+    step("delete { key: 'a/k' return_previous: true }", WRITE_KEYS, READ_KEYS);
+    step("delete_range { start: 'a/' end: 'a0' limit: 1 }", WRITE_KEYS, READ_KEYS);
+    write("put { key: 'a/k' " + VERSION + " }", FAILED, WRITE_KEYS, READ_KEYS);
+    write("put { key: 'a/k' precondition { absent: true } }", FAILED, WRITE_KEYS, READ_KEYS);
+    write("delete { key: 'a/k' " + VERSION + " }", FAILED, WRITE_KEYS, READ_KEYS);
+    write("put { key: 'a/leased' lease_id: $LEASE }", OK, WRITE_KEYS);
+    write("lease_grant { ttl_ms: 600000 }", OK, WRITE_KEYS);
+    write("lease_keep_alive { lease_id: $LEASE }", OK, WRITE_KEYS);
+    write("lease_revoke { lease_id: $LEASE }", OK, WRITE_KEYS);
+    write("open_session {}", OK);
+    write("close_session { session_id: $SESSION }", OK);
+    write("resolve { session_id: $SESSION sequence: 1 }", OK);
+    read("get { key: 'a/k' }", READ_KEYS);
+    read("multi_get { keys: 'other/k' keys: 'a/k' }", READ_KEYS);
+    read("scan { start: 'a/' end: 'a0' }", READ_KEYS);
+    read("scan { start: 'a/' end: 'a0' keys_only: true pin: true }", READ_KEYS);
+    read("scan { start: 'other/' }", ADMIN_CLUSTER);
+    read("lease_get { lease_id: $LEASE }", WRITE_KEYS);
+    read("lease_list {}", WRITE_KEYS);
+    read("list_changes {}", ADMIN_CLUSTER);
+    add(KvGrpc.getScanMethod(), "start: 'a/' end: 'a0'", OK, READ_KEYS);
+    add(KvGrpc.getScanMethod(), "", OK, ADMIN_CLUSTER);
+  }
+
+  private void documents() {
+    String put = "put_documents { collection: 'docs' documents { id: 'd' } %s }";
+    String delete = "delete_documents { collection: 'docs' ids: 'd' %s }";
+    step(put.formatted(""), WRITE_DOCUMENTS);
+    step(delete.formatted(""), WRITE_DOCUMENTS);
+    step(delete.formatted(FILTER), WRITE_DOCUMENTS, READ_DOCUMENTS);
+    write(put.formatted(VERSION), FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
+    write(delete.formatted(VERSION), FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
+    write("create_collection { collection { name: '$NEW' } }", OK, ADMIN_COLLECTIONS);
+    write("drop_collection { name: '$OLD' }", OK, ADMIN_COLLECTIONS);
+    read("list_collections {}");
+    read("list_collections { name: '$OLD' }", ADMIN_COLLECTIONS);
+    read("get_documents { collection: 'docs' ids: 'd' }", READ_DOCUMENTS);
+    read("query_documents { collection: 'docs' }", READ_DOCUMENTS);
+    read(
+        "search_documents { collection: 'docs' k: 1 vector: 1 vector: 0 exact: true }",
+        READ_DOCUMENTS);
+  }
+
+  private void transactions() {
+    for (String target :
+        List.of(
+            "version: 1",
+            "create_index: 1",
+            "modify_index: 1",
+            "value: 'v'",
+            "exists: true",
+            "lease_id: 1")) {
+      write("transaction { compares { key: 'a/k' " + target + " } }", OK, READ_KEYS);
+    }
+    // The document's ID is a key that every user may read.
+    write(
+        "transaction { compares { document { collection: 'docs' compare { key: 'other/k' version: 1"
+            + " } } } }",
+        OK,
+        READ_DOCUMENTS);
+    branches("get { key: 'a/k' }", READ_KEYS);
+  }
+
+  private void administration() {
+    add(ServerReflectionGrpc.getServerReflectionInfoMethod(), "list_services: ''", OK);
+    add(AuthGrpc.getWhoAmIMethod(), "", OK);
+    add(ClusterGrpc.getStatusMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getLocalStatusMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getElectionsMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
+    admin(AuthGrpc.getGetPolicyMethod(), "", OK);
+    admin(AuthGrpc.getChangePolicyMethod(), "change { create_user { name: '$NEW' } }", OK);
+    admin(ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9' by: 'admin'", REJECTED);
+    admin(ClusterGrpc.getAddNodeMethod(), "as: 'none' forwarded: true by: 'admin'", REJECTED);
+    admin(ClusterGrpc.getRemoveNodeMethod(), "node: 'n9'", REJECTED);
+    admin(ClusterGrpc.getPromoteNodeMethod(), "node: 'n9'", REJECTED);
+    admin(ClusterGrpc.getDemoteNodeMethod(), "node: 'n9'", REJECTED);
+    admin(ClusterGrpc.getDrainNodeMethod(), "node: 'n1' undo: true", OK);
+    admin(ClusterGrpc.getConfigureReplicationMethod(), "", REJECTED);
+    admin(ClusterGrpc.getPromoteReplicaMethod(), "node: 'n9' dry_run: true", REJECTED);
+    admin(ClusterGrpc.getSetReplicationModeMethod(), "", REJECTED);
+    admin(ClusterGrpc.getRollbacksMethod(), "", OK);
+    admin(ClusterGrpc.getResyncMethod(), "", OK);
+    admin(ClusterGrpc.getScrubMethod(), "", OK);
+    admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
+    admin(SnapshotsGrpc.getReadMethod(), "checkpoint_id: '$SNAPSHOT' file: 'CURRENT'", OK);
+    admin(SnapshotsGrpc.getCloseMethod(), "checkpoint_id: '$SNAPSHOT'", OK);
+    admin(ClusterGrpc.getStepDownMethod(), "", OK);
+  }
+
+  private void http() {
+    add(null, "GET /", OK);
+    add(null, "GET /openapi.json", OK);
+    add(null, "GET /collections/list", OK);
+    for (String path :
+        List.of(
+            "/status",
+            "/metrics",
+            "/replication/status",
+            "/replication/stats",
+            "/replication/replicas",
+            "/admin/replication/status")) {
+      add(null, "GET " + path, OK, READ_CLUSTER);
+    }
+    admin(null, "POST /replication/configure {'role':'none'}", REJECTED);
+    admin(null, "POST /replication/promote {'node':'n9','plan':true}", REJECTED);
+    admin(null, "POST /replication/mode {'mode':''}", REJECTED);
+    add(null, "GET /kv/get/a/k", OK, READ_KEYS);
+    add(null, "POST /kv/set {'key':'a/k','value':'v'}", OK, WRITE_KEYS);
+    add(null, "POST /kv/set {'key':'a/leased','value':'v','ttl':600}", OK, WRITE_KEYS);
+    add(null, "DELETE /kv/del/a/k", OK, WRITE_KEYS);
+    add(null, "POST /collections/create {'name':'$NEW'}", OK, ADMIN_COLLECTIONS);
+    add(null, "DELETE /collections/drop/$OLD", OK, ADMIN_COLLECTIONS);
+    add(null, "GET /documents/get/d?collection=docs", OK, READ_DOCUMENTS);
+    documents("query", "'limit':1", OK, READ_DOCUMENTS);
+    documents("search", "'vector':[1,0],'exact':true", OK, READ_DOCUMENTS);
+    documents("put", "'documents':[{'id':'d','vector':[]}]", OK, WRITE_DOCUMENTS);
+    documents("put", "'documents':[{'id':'e'}]", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
+    documents(
+        "put", "'documents':[{'id':'d'}],'only_new':true", FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
+    documents("update", "'id':'d','metadata':{'n':1}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
+    documents("delete", "'ids':['d']", OK, WRITE_DOCUMENTS);
+    documents("delete", "'ids':['d'],'filter':{'n':2}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
+  }
+
+  private void documents(String route, String fields, String result, Need... needs) {
+    add(null, "POST /documents/" + route + " {'collection':'docs'," + fields + "}", result, needs);
+  }
+
+  /** Adds an operation that can be sent alone or in a transaction. */
+  private void step(String operation, Need... needs) {
+    write(operation, OK, needs);
+    branches(operation, needs);
+  }
+
+  private void branches(String step, Need... needs) {
+    write("transaction { then { get { key: 'other/k' } } then { " + step + " } }", OK, needs);
+    write("transaction { otherwise { " + step + " } }", OK, needs);
+  }
+
+  private void write(String operation, String result, Need... needs) {
+    String write = "operation { " + operation + " }";
+    add(KvGrpc.getWriteMethod(), write, result, needs);
+    add(KvGrpc.getStreamMethod(), "requests { id: 1 write { " + write + " } }", result, needs);
+  }
+
+  private void read(String read, Need... needs) {
+    add(KvGrpc.getReadMethod(), read, OK, needs);
+    add(KvGrpc.getStreamMethod(), "requests { id: 1 read { " + read + " } }", OK, needs);
+  }
+
+  private void admin(@Nullable MethodDescriptor<?, ?> method, String request, String result) {
+    add(method, request, result, ADMIN_CLUSTER);
+  }
+
+  private void add(
+      @Nullable MethodDescriptor<?, ?> method, String request, String result, Need... needs) {
+    all.add(new Case(method, request, Set.of(needs), result));
+  }
+}

@@ -1,0 +1,599 @@
+package io.quorate.server.security;
+
+import static io.quorate.server.security.SecuredCluster.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionResponse;
+import io.grpc.reflection.v1.ServiceResponse;
+import io.quorate.proto.internal.v1.DelegatedCaller;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.Request;
+import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.WhoAmIReply;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.security.AccessCases.Case;
+import io.quorate.server.security.AccessCases.Need;
+import io.quorate.server.security.SecuredCluster.Member;
+import io.quorate.server.security.TestClient.Result;
+import io.quorate.tls.BearerToken;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks access control on a real cluster. Every request of {@link AccessCases} is sent to both
+ * nodes, so one of them forwards it.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class AccessControlTest {
+  private static final String CANARY = "canary";
+  private static final List<ServiceDescriptor> PROTECTED_SERVICES =
+      List.of(
+          KvGrpc.getServiceDescriptor(),
+          ClusterGrpc.getServiceDescriptor(),
+          AuthGrpc.getServiceDescriptor(),
+          SnapshotsGrpc.getServiceDescriptor(),
+          ServerReflectionGrpc.getServiceDescriptor());
+  private static final List<String> PROBES = List.of("GET /livez", "GET /readyz", "GET /writable");
+
+  private final SecuredCluster cluster = new SecuredCluster();
+  private final List<Case> cases = new AccessCases().all;
+  private final Map<Member, TestClient> anonymous = new HashMap<>();
+  private final Map<Member, TestClient> admins = new HashMap<>();
+  private final Map<Set<Need>, BearerToken> users = new HashMap<>();
+  private int names;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    cluster.start(directory);
+    for (Member member : cluster.members) {
+      anonymous.put(member, cluster.connect(member, null));
+      admins.put(member, cluster.connect(member, cluster.clientCertificate("admin")));
+    }
+    soon().ignoreExceptions().untilAsserted(() -> write(admin(), "put { key: 'other/k' }"));
+    write(admin(), "create_collection { collection { name: 'docs' dimension: 2 } }");
+    write(admin(), "create_collection { collection { name: '" + CANARY + "' } }");
+    write(admin(), "put { key: 'a/" + CANARY + "' }");
+  }
+
+  @AfterAll
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void everyMethodRouteAndFormHasACase() throws Exception {
+    Set<String> known = new HashSet<>(List.of(NodeGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME));
+    PROTECTED_SERVICES.forEach(service -> known.add(service.getName()));
+    assertEquals(
+        known,
+        admin()
+            .call(ServerReflectionGrpc.getServerReflectionInfoMethod(), "list_services: ''")
+            .first(ServerReflectionResponse.class)
+            .getListServicesResponse()
+            .getServiceList()
+            .stream()
+            .map(ServiceResponse::getName)
+            .collect(Collectors.toSet()));
+
+    Set<Object> untested = new HashSet<>();
+    PROTECTED_SERVICES.forEach(service -> untested.addAll(service.getMethods()));
+    Stream.of(
+            Request.getDescriptor(),
+            Operation.getDescriptor(),
+            TransactionOperation.getDescriptor(),
+            Compare.getDescriptor(),
+            ReadRequest.getDescriptor())
+        .flatMap(message -> message.getRealOneofs().stream())
+        .forEach(oneof -> untested.addAll(oneof.getFields()));
+    List<String> requests = new ArrayList<>(PROBES);
+    for (Case test : cases) {
+      MethodDescriptor<?, ?> method = test.method();
+      if (method == null) {
+        requests.add(test.request());
+      } else {
+        untested.remove(method);
+        removeFields(
+            TestClient.parse(method, test.request().replaceAll("\\$[A-Z]+", "1")), untested);
+      }
+    }
+    JsonNode paths =
+        new ObjectMapper().readTree(admin().send("GET /openapi.json").body()).get("paths");
+    for (var path : paths.properties()) {
+      for (var method : path.getValue().properties()) {
+        String route = method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey();
+        String pattern = route.replaceAll("\\{.*}", ".+") + "( .*)?";
+        if (requests.stream().noneMatch(request -> request.matches(pattern))) {
+          untested.add(route);
+        }
+      }
+    }
+    assertEquals(Set.of(), untested, "add these to AccessCases");
+  }
+
+  private static void removeFields(Object value, Set<Object> fields) {
+    if (value instanceof Collection<?> elements) {
+      elements.forEach(element -> removeFields(element, fields));
+    } else if (value instanceof Message message) {
+      for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+        fields.remove(field.getKey());
+        removeFields(field.getValue(), fields);
+      }
+    }
+  }
+
+  @Test
+  void everyRequestIsDeniedForEachMissingPermission() throws Exception {
+    storeCanaries();
+    List<String> requests = new ArrayList<>();
+    for (Case test : cases) {
+      requests.add(fillIn(test, admin()));
+      test.needs().forEach(this::userWithout);
+    }
+    String before = state();
+    for (int i = 0; i < cases.size(); i++) {
+      Case test = cases.get(i);
+      for (TestClient client : anonymous.values()) {
+        assertDenied("UNAUTHENTICATED", test, send(client, test, requests.get(i)));
+        for (Need missing : test.needs()) {
+          assertDenied(
+              "PERMISSION_DENIED",
+              test,
+              send(client.with(userWithout(missing)), test, requests.get(i)));
+        }
+      }
+    }
+    assertEquals(before, state());
+  }
+
+  private static void assertDenied(String code, Case test, Result result) {
+    assertEquals(code, result.code(), test + ": " + result.text());
+    assertTrue(result.text().contains("NOT_APPLIED"), test + ": " + result.text());
+    assertFalse(
+        result.text().matches("(?s).*(canary|current_version).*"), test + ": " + result.text());
+  }
+
+  @Test
+  void everyRequestSucceedsWithExactlyItsPermissions() throws Exception {
+    List<String> failures = new ArrayList<>();
+    for (Case test : cases) {
+      for (TestClient client : anonymous.values()) {
+        if (test.request().matches(".*(a/k|docs).*")) {
+          storeCanaries();
+        }
+        Result result = send(client.with(user(test.needs())), test, fillIn(test, client));
+        if (!result.code().matches(test.result())) {
+          failures.add(test + ": " + result.text());
+        }
+        if (ClusterGrpc.getStepDownMethod().equals(test.method())) {
+          cluster.awaitWritable();
+          break;
+        }
+      }
+    }
+    assertEquals(List.of(), failures);
+  }
+
+  @Test
+  void probesNeedNoCredentials() throws Exception {
+    TestClient client = leader();
+    for (String probe : PROBES) {
+      assertEquals("OK", client.request(probe).code(), probe);
+    }
+    assertEquals("OK", client.call(HealthGrpc.getCheckMethod(), "").code());
+    var watch = client.open(HealthGrpc.getWatchMethod(), new Metadata()).send("");
+    watch.call.halfClose();
+    soon().until(() -> !watch.messages.isEmpty());
+    watch.call.cancel("done", null);
+    assertTrue(client.send("GET /status").headers().firstValue("WWW-Authenticate").isPresent());
+  }
+
+  @Test
+  void anAdministratorCannotMakePeerCalls() {
+    for (MethodDescriptor<?, ?> method : NodeGrpc.getServiceDescriptor().getMethods()) {
+      assertEquals("PERMISSION_DENIED", admin().call(method, "").code(), method.toString());
+    }
+    // The denials of other tests may have used up the audit log's rate limit.
+    soon()
+        .until(
+            () -> {
+              admin().call(NodeGrpc.getHelloMethod(), "");
+              return !audited(
+                      cluster.leader(),
+                      "event=denied",
+                      "user=admin",
+                      "action=quorate.internal.v1.Node/Hello")
+                  .isEmpty();
+            });
+  }
+
+  @Test
+  void onlyANodeCanActOnBehalfOfAUser() throws Exception {
+    var header = Metadata.Key.of("quorate-caller-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    Supplier<Metadata> asAdmin =
+        () -> {
+          var headers = new Metadata();
+          headers.put(header, DelegatedCaller.newBuilder().setUser("admin").build().toByteArray());
+          return headers;
+        };
+    var method = AuthGrpc.getWhoAmIMethod();
+    assertEquals("UNAUTHENTICATED", leader().open(method, asAdmin.get()).send("").finish().code());
+    TestClient bob = leader().with(createUser("bob"));
+    assertEquals(
+        "bob",
+        bob.open(method, asAdmin.get()).send("").finish().first(WhoAmIReply.class).getName());
+    TestClient node = cluster.connect(cluster.leader(), cluster.nodeCertificate("n1"));
+    assertEquals(
+        "admin",
+        node.open(method, asAdmin.get()).send("").finish().first(WhoAmIReply.class).getName());
+    assertEquals("node", node.call(method, "").first(WhoAmIReply.class).getMethod());
+    assertEquals("OK", node.call(AuthGrpc.getGetPolicyMethod(), "").code());
+  }
+
+  @Test
+  void leasesAndSessionsOfOtherUsersStayHiddenThroughForwarding() {
+    TestClient owner = follower().with(user(Set.of(Need.READ_KEYS, Need.WRITE_KEYS)));
+    TestClient other = follower().with(user(Set.of(Need.WRITE_KEYS)));
+    storeCanaries();
+    String lease = lease(owner);
+    String session = session(owner);
+    String write = "session_id: " + session + " sequence: 1 operation { put { key: 'a/k' %s } }";
+    String resolve = "operation { resolve { session_id: " + session + " sequence: 1 } }";
+    var method = KvGrpc.getWriteMethod();
+    assertTrue(
+        owner.call(method, write.formatted("return_previous: true")).text().contains(CANARY));
+
+    for (String attempt :
+        List.of(
+            write.formatted(""),
+            resolve,
+            "operation { lease_keep_alive { lease_id: " + lease + " } }",
+            "operation { put { key: 'a/k' lease_id: " + lease + " } }")) {
+      Result result = other.call(method, attempt);
+      assertTrue(Set.of("SESSION_EXPIRED", "NOT_FOUND").contains(result.code()), result.text());
+      assertFalse(result.text().contains(CANARY), result.text());
+    }
+    other.call(method, "operation { lease_revoke { lease_id: " + lease + " } }");
+    other.call(method, "operation { close_session { session_id: " + session + " } }");
+    assertFalse(read(other, "lease_get { lease_id: " + lease + " }").getLease().getFound());
+    assertFalse(read(other, "lease_list {}").toString().contains(lease));
+    assertTrue(read(owner, "lease_get { lease_id: " + lease + " }").getLease().getFound());
+    assertTrue(owner.call(method, resolve).text().contains(CANARY));
+  }
+
+  @Test
+  void aPageTokenDoesNotReachOutsideTheCallersRange() {
+    storeCanaries();
+    write(admin(), "put { key: 'a/0' }");
+    ByteString stolen =
+        read(admin(), "scan { start: 'a/' limit: 1 pin: true }").getScan().getNextPage();
+    write(admin(), "put { key: 'other/l' }");
+    String range = "start: 'other/' end: 'other0'";
+    TestClient client = leader().with(user(Set.of()));
+    ByteString own =
+        read(client, "scan { " + range + " limit: 1 pin: true }").getScan().getNextPage();
+    ByteString moved =
+        own.substring(0, own.size() - "other/l".length()).concat(ByteString.copyFromUtf8("a/"));
+    for (ByteString token : List.of(stolen, moved)) {
+      String page = " page: '" + TextFormat.escapeBytes(token) + "' }";
+      assertEquals(
+          "INVALID_ARGUMENT", client.call(KvGrpc.getReadMethod(), "scan { " + range + page).code());
+      assertEquals(
+          "PERMISSION_DENIED",
+          client.call(KvGrpc.getReadMethod(), "scan { start: 'a/'" + page).code());
+    }
+  }
+
+  @Test
+  void listsOnlyCollectionsWithAGrant() throws Exception {
+    String listed =
+        leader().with(user(Set.of(Need.WRITE_DOCUMENTS))).send("GET /collections/list").body();
+    assertTrue(listed.contains("docs") && !listed.contains(CANARY), listed);
+  }
+
+  @Test
+  void revocationClosesOpenStreamsAndDelayedCalls() {
+    BearerToken token = createUser("carol", Need.ADMIN_CLUSTER.grant);
+    TestClient client = follower().with(token);
+    var delayed =
+        client
+            .open(AuthGrpc.getChangePolicyMethod(), new Metadata())
+            .send("change { create_user { name: 'late' } }");
+    var stream = client.open(KvGrpc.getStreamMethod(), new Metadata());
+    soon().until(() -> !stream.messages.isEmpty());
+
+    change("revoke_token: '" + token.id() + "'");
+
+    Result closed = stream.awaitEnd();
+    assertEquals("UNAUTHENTICATED", closed.code());
+    assertEquals(Outcome.UNKNOWN, closed.error().getOutcome(), "writes may have been in flight");
+    assertEquals("UNAUTHENTICATED", delayed.finish().code());
+  }
+
+  @Test
+  void aDeniedRequestDoesNotAffectTheOthersInItsFrame() {
+    String put = "requests { id: %d write { operation { put { key: '%s' } } } } ";
+    Result result =
+        follower()
+            .with(user(Set.of(Need.WRITE_KEYS)))
+            .call(
+                KvGrpc.getStreamMethod(),
+                put.formatted(1, "a/1") + put.formatted(2, "b/2") + put.formatted(3, "a/3"));
+    assertEquals(
+        Map.of(1L, true, 2L, false, 3L, true),
+        result.messages().stream()
+            .flatMap(frame -> ((ServerFrame) frame).getRepliesList().stream())
+            .collect(Collectors.toMap(reply -> reply.getId(), reply -> reply.hasWrite())));
+  }
+
+  @Test
+  void limitsConcurrentCallsAndTheRequestRate() throws Exception {
+    TestClient client = follower().with(createUser("dave", Need.WRITE_KEYS.grant));
+    String put = "operation { put { key: 'a/1' } }";
+    change("set_limits { name: 'dave' limits { max_streams: 1 } }");
+    var stream = client.open(KvGrpc.getStreamMethod(), new Metadata());
+    soon().until(() -> !stream.messages.isEmpty());
+    Result rejected = client.call(KvGrpc.getWriteMethod(), put);
+    assertEquals("OVERLOADED", rejected.code());
+    assertTrue(rejected.error().getRetryAfterMs() > 0);
+    var response = client.send("GET /");
+    assertEquals(429, response.statusCode());
+    assertEquals("1", response.headers().firstValue("Retry-After").orElseThrow());
+    stream.finish();
+    assertEquals("OK", client.call(KvGrpc.getWriteMethod(), put).code());
+
+    change("set_limits { name: 'dave' limits { requests_per_second: 1 } }");
+    Result burst =
+        client.call(KvGrpc.getStreamMethod(), ("requests { write { " + put + " } } ").repeat(20));
+    assertEquals("OVERLOADED", burst.code());
+    assertTrue(burst.text().contains("acknowledged_by"), burst.text());
+    assertTrue(
+        connection(admins, client.member())
+            .send("GET /metrics")
+            .body()
+            .matches("(?s).*quorate_auth_denials_total\\{[^}]*user_limit[^}]*} [1-9].*"));
+  }
+
+  @Test
+  void auditsActionsOnBothNodesWithoutSecrets() throws Exception {
+    BearerToken token = createUser("erin", Need.ADMIN_CLUSTER.grant);
+    Member entry = cluster.follower();
+    Member leader = cluster.leader();
+    TestClient erin = follower().with(token);
+    assertEquals(
+        "OK",
+        erin.call(
+                ClusterGrpc.getTransferLeadershipMethod(),
+                "target: '" + entry.name() + "' by: 'mallory'")
+            .code());
+    cluster.awaitWritable();
+    erin.send("POST /replication/mode {'mode':''}");
+    erin.send("POST /collections/create {'name':'audited'}");
+
+    String action = "action=quorate.v1.Cluster/TransferLeadership";
+    JsonNode called =
+        awaitAudit(
+            entry, "event=admin", action, "user=erin", "token_id=" + token.id(), "result=OK");
+    JsonNode forwarded = awaitAudit(leader, action, "user=erin", "forwarded_by=" + entry.name());
+    assertEquals(entry.name(), called.at("/parameters/target").asText());
+    assertEquals(called.get("address"), forwarded.get("address"));
+    awaitAudit(
+        entry,
+        "action=POST /replication/mode",
+        "user=erin",
+        "result=INVALID_ARGUMENT",
+        "outcome=NOT_APPLIED");
+    awaitAudit(entry, "action=create_collection", "user=erin", "result=OK");
+    soon()
+        .until(
+            () ->
+                admin()
+                    .call(ClusterGrpc.getElectionsMethod(), "")
+                    .text()
+                    .contains("requested by erin"));
+    for (Member member : cluster.members) {
+      String log = member.audit().toString();
+      for (String secret : List.of("qt_", "hash", "mallory")) {
+        assertFalse(log.contains(secret), secret);
+      }
+    }
+  }
+
+  /** Waits for exactly one audit record that has all fields, which are given as NAME=VALUE. */
+  private static JsonNode awaitAudit(Member member, String... fields) {
+    return soon().until(() -> audited(member, fields), records -> records.size() == 1).getFirst();
+  }
+
+  private static List<JsonNode> audited(Member member, String... fields) throws IOException {
+    return member.audit().stream()
+        .filter(
+            record ->
+                Stream.of(fields)
+                    .map(field -> field.split("=", 2))
+                    .allMatch(field -> record.path(field[0]).asText().equals(field[1])))
+        .toList();
+  }
+
+  private static Result send(TestClient client, Case test, String request) throws Exception {
+    MethodDescriptor<?, ?> method = test.method();
+    return method == null ? client.request(request) : client.call(method, request);
+  }
+
+  /** Creates what the placeholders of a request refer to, and returns the complete request. */
+  private String fillIn(Case test, TestClient target) {
+    TestClient admin = connection(admins, target.member());
+    Supplier<TestClient> owner = () -> leader().with(user(test.needs()));
+    Supplier<String> group =
+        () -> admin.call(ClusterGrpc.getStatusMethod(), "").first(ClusterStatus.class).getGroupId();
+    Map<String, Supplier<String>> values =
+        Map.of(
+            "$LEASE", () -> lease(owner.get()),
+            "$SESSION", () -> session(owner.get()),
+            "$NEW", () -> "new" + names++,
+            "$OLD",
+                () ->
+                    write(admin, "create_collection { collection { name: 'new" + names++ + "' } }")
+                        .getCollection()
+                        .getCollection()
+                        .getName(),
+            "$GROUP", group,
+            "$SNAPSHOT",
+                () ->
+                    admin
+                        .call(
+                            SnapshotsGrpc.getOpenMethod(),
+                            "reader_id: 'test' group_id: '" + group.get() + "'")
+                        .first(CheckpointManifest.class)
+                        .getCheckpointId());
+    String request = test.request();
+    for (var value : values.entrySet()) {
+      if (request.contains(value.getKey())) {
+        request = request.replace(value.getKey(), value.getValue().get());
+      }
+    }
+    return request;
+  }
+
+  private void storeCanaries() {
+    write(
+        admin(),
+        """
+        transaction {
+          then { put { key: 'a/k' value: 'canary' } }
+          then { put_documents { collection: 'docs' documents {
+            id: 'd' vector: 1 vector: 0 metadata { fields { name: 'text' value { text: 'canary' } } }
+          } } }
+        }
+        """);
+  }
+
+  /** Describes everything that a request could change. */
+  private String state() {
+    return List.of(
+            read(admin(), "scan {}").getScan().getKvsList(),
+            read(admin(), "query_documents { collection: 'docs' }").getDocuments(),
+            read(admin(), "list_collections {}").getCollections().getCollectionsList().stream()
+                .map(collection -> collection.getName())
+                .toList(),
+            read(admin(), "lease_list {}").getLeases().getLeasesList().stream()
+                .map(lease -> lease.getLeaseId())
+                .toList(),
+            admin().call(AuthGrpc.getGetPolicyMethod(), "").messages(),
+            cluster.leader().node().status().getTerm())
+        .toString();
+  }
+
+  /** Returns a user who has every permission except one, and is no administrator. */
+  private BearerToken userWithout(Need missing) {
+    return user(EnumSet.complementOf(EnumSet.of(missing, Need.ADMIN_CLUSTER)));
+  }
+
+  private BearerToken user(Set<Need> needs) {
+    return users.computeIfAbsent(
+        needs,
+        _ ->
+            createUser(
+                "user" + names++, needs.stream().map(need -> need.grant).toArray(String[]::new)));
+  }
+
+  /** Creates a user who has these grants and may read the keys that start with "other/". */
+  private BearerToken createUser(String name, String... grants) {
+    change(
+        Stream.concat(Stream.of(grants), Stream.of("permission: READ key_prefix: 'other/'"))
+            .map(grant -> "grants { " + grant + " }")
+            .collect(Collectors.joining(" ", "create_role { name: '" + name + "' ", " }")));
+    change("create_user { name: '%s' roles: '%s' }".formatted(name, name));
+    BearerToken token = BearerToken.generate();
+    change(
+        "create_token { id: '%s' user: '%s' hash: '%s' }"
+            .formatted(token.id(), name, TextFormat.escapeBytes(token.hash())));
+    return token;
+  }
+
+  /** Changes the policy through the follower, which replies once both nodes have applied it. */
+  private void change(String change) {
+    connection(admins, cluster.follower())
+        .call(AuthGrpc.getChangePolicyMethod(), "change { " + change + " }")
+        .first(ChangePolicyReply.class);
+  }
+
+  private static String lease(TestClient owner) {
+    return Long.toUnsignedString(
+        write(owner, "lease_grant { ttl_ms: 600000 }").getLease().getLeaseId());
+  }
+
+  private static String session(TestClient owner) {
+    return Long.toUnsignedString(write(owner, "open_session {}").getSession().getSessionId());
+  }
+
+  private static OperationResult write(TestClient client, String operation) {
+    return client
+        .call(KvGrpc.getWriteMethod(), "operation { " + operation + " }")
+        .first(WriteReply.class)
+        .getResult();
+  }
+
+  private static ReadReply read(TestClient client, String read) {
+    return client.call(KvGrpc.getReadMethod(), read).first(ReadReply.class);
+  }
+
+  private TestClient admin() {
+    return connection(admins, cluster.leader());
+  }
+
+  private TestClient leader() {
+    return connection(anonymous, cluster.leader());
+  }
+
+  private TestClient follower() {
+    return connection(anonymous, cluster.follower());
+  }
+
+  private static TestClient connection(Map<Member, TestClient> clients, Member member) {
+    return Objects.requireNonNull(clients.get(member));
+  }
+}

@@ -1,0 +1,178 @@
+package io.quorate.server.security;
+
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
+import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.Node;
+import io.quorate.tls.CertificateAuthority;
+import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.Pem;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
+
+/** Runs two voters with TLS and {@code auth.required} in this JVM. */
+final class SecuredCluster implements AutoCloseable {
+  private final Instant expires = Instant.now().plus(Duration.ofDays(365));
+
+  /** A running node. */
+  record Member(Node node, NodeConfig config) {
+    String name() {
+      return config.node().name();
+    }
+
+    /** Returns the complete records that the node has written to its audit log so far. */
+    List<JsonNode> audit() throws IOException {
+      Path file = config.audit().path();
+      String text = Files.exists(file) ? Files.readString(file) : "";
+      return new ObjectMapper()
+          .readerFor(JsonNode.class)
+          .<JsonNode>readValues(text.substring(0, text.lastIndexOf('\n') + 1))
+          .readAll();
+    }
+  }
+
+  final List<Member> members = new ArrayList<>();
+
+  private final CertificateAuthority ca = CertificateAuthority.create("test", expires);
+  private final CloseableStack resources = new CloseableStack();
+
+  static ConditionFactory soon() {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10));
+  }
+
+  void start(Path directory) throws Exception {
+    Path caFile = Files.writeString(directory.resolve("ca.pem"), Pem.encode(ca.root().chain()));
+    List<String> ports = freePorts(6);
+    for (int i = 0; i < 2; i++) {
+      String name = "n" + (i + 1);
+      Path cert = directory.resolve(name + ".pem");
+      Path key = directory.resolve(name + "-key.pem");
+      nodeCertificate(name).write(cert, key);
+      Map<String, String> settings = new HashMap<>();
+      settings.put("node.name", name);
+      settings.put("node.data_dir", directory.resolve(name).toString());
+      settings.put(
+          "members", "n1=127.0.0.1:%s,n2=127.0.0.1:%s".formatted(ports.get(0), ports.get(3)));
+      settings.put("listen.grpc_port", ports.get(3 * i));
+      settings.put("listen.raft_port", ports.get(3 * i + 1));
+      settings.put("listen.http_port", ports.get(3 * i + 2));
+      settings.put("preset", "ci");
+      settings.put("disk.ballast_bytes", "0");
+      settings.put("election.warm_up", "false");
+      settings.put("membership.bootstrap_delay", "0s");
+      settings.put("tls.cert_path", cert.toString());
+      settings.put("tls.key_path", key.toString());
+      settings.put("tls.ca_path", caFile.toString());
+      settings.put("auth.required", "true");
+      NodeConfig config = NodeConfig.load(null, Map.of(), settings);
+      members.add(new Member(resources.add(new Node(config)), config));
+    }
+    try (var starters = Executors.newCachedThreadPool()) {
+      List<Callable<Member>> starts = new ArrayList<>();
+      for (Member member : members) {
+        starts.add(
+            () -> {
+              member.node.start();
+              return member;
+            });
+      }
+      for (Future<Member> started : starters.invokeAll(starts)) {
+        started.get();
+      }
+    }
+    awaitWritable();
+  }
+
+  void awaitWritable() {
+    soon()
+        .until(
+            () ->
+                members.stream()
+                        .allMatch(
+                            m -> m.node.notReadyReason().isEmpty() && m.node.status().getVoter())
+                    && members.stream().filter(SecuredCluster::isLeader).count() == 1);
+  }
+
+  private static boolean isLeader(Member member) {
+    return member.node.status().getRole().equals("leader");
+  }
+
+  Member leader() {
+    return members.stream().filter(SecuredCluster::isLeader).findFirst().orElseThrow();
+  }
+
+  Member follower() {
+    return members.stream().filter(member -> !isLeader(member)).findFirst().orElseThrow();
+  }
+
+  CertifiedKey nodeCertificate(String name) {
+    return ca.issueNode(name, List.of("127.0.0.1"), expires);
+  }
+
+  CertifiedKey clientCertificate(String user) {
+    return ca.issueClient(user, expires);
+  }
+
+  /** Connects to a member, with a client certificate unless it is null. */
+  TestClient connect(Member member, @Nullable CertifiedKey certificate)
+      throws GeneralSecurityException {
+    KeyManager[] keys =
+        certificate == null ? new KeyManager[0] : new KeyManager[] {certificate.keyManager()};
+    TrustManager trust = ca.anchors().trustManager();
+    var tls = TlsChannelCredentials.newBuilder().trustManager(trust);
+    if (certificate != null) {
+      tls.keyManager(keys);
+    }
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(member.config.grpcAddress(), tls.build()).build();
+    resources.add(channel::shutdownNow);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(keys, new TrustManager[] {trust}, null);
+    HttpClient http =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(context).build();
+    resources.add(http::shutdownNow);
+    return new TestClient(member, channel, http, null);
+  }
+
+  private static List<String> freePorts(int count) throws IOException {
+    List<String> ports = new ArrayList<>();
+    try (var sockets = new CloseableStack()) {
+      while (ports.size() < count) {
+        ports.add(Integer.toString(sockets.add(new ServerSocket(0)).getLocalPort()));
+      }
+    }
+    return ports;
+  }
+
+  @Override
+  public void close() {
+    resources.close();
+  }
+}

@@ -1,0 +1,172 @@
+package io.quorate.server.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Reply;
+import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.tls.BearerToken;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Sends any gRPC call or HTTP request to one node, without retries. */
+record TestClient(
+    SecuredCluster.Member member, Channel channel, HttpClient http, @Nullable BearerToken token) {
+
+  /**
+   * The result of a call.
+   *
+   * @param code OK, or the name of an error code
+   * @param text everything that the caller received
+   */
+  record Result(String code, String text, List<Message> messages, Error error) {
+    <T extends Message> T first(Class<T> type) {
+      assertEquals("OK", code, text);
+      return type.cast(messages.getFirst());
+    }
+  }
+
+  /** A gRPC call in progress. */
+  static final class Call<Q, R> extends ClientCall.Listener<R> {
+    final List<Message> messages = new CopyOnWriteArrayList<>();
+    final ClientCall<Q, R> call;
+    private final MethodDescriptor<Q, R> method;
+    private final CompletableFuture<Result> result = new CompletableFuture<>();
+
+    private Call(MethodDescriptor<Q, R> method, ClientCall<Q, R> call) {
+      this.method = method;
+      this.call = call;
+    }
+
+    /** Sends a request that is given in the protobuf text format. */
+    @SuppressWarnings("unchecked") // The prototype has the type Q.
+    Call<Q, R> send(String request) {
+      call.sendMessage((Q) parse(method, request));
+      return this;
+    }
+
+    Result finish() {
+      call.halfClose();
+      return awaitEnd();
+    }
+
+    Result awaitEnd() {
+      return result.orTimeout(30, TimeUnit.SECONDS).join();
+    }
+
+    @Override
+    public void onMessage(R message) {
+      messages.add((Message) message);
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      Error error =
+          status.isOk()
+              ? messages.stream()
+                  .flatMap(TestClient::errors)
+                  .findFirst()
+                  .orElse(Error.getDefaultInstance())
+              : GrpcErrorMapper.fromStatus(status.asException(trailers)).error();
+      String code =
+          error.getCode() == ErrorCode.ERROR_CODE_UNSPECIFIED ? "OK" : error.getCode().name();
+      result.complete(new Result(code, messages + " " + status + " " + error, messages, error));
+    }
+  }
+
+  private static Stream<Error> errors(Message message) {
+    return switch (message) {
+      case ServerFrame frame -> frame.getRepliesList().stream().flatMap(TestClient::errors);
+      case Reply reply when reply.hasError() -> Stream.of(reply.getError());
+      case Reply reply -> errors(reply.getWrite());
+      case WriteReply write when write.getResult().hasRejected() ->
+          Stream.of(Error.newBuilder().setCode(write.getResult().getRejected().getCode()).build());
+      default -> Stream.of();
+    };
+  }
+
+  static Message parse(MethodDescriptor<?, ?> method, String request) {
+    var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
+    Message.Builder builder =
+        ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
+    try {
+      TextFormat.merge(request, builder);
+    } catch (TextFormat.ParseException e) {
+      throw new IllegalArgumentException(request, e);
+    }
+    return builder.build();
+  }
+
+  TestClient with(@Nullable BearerToken other) {
+    return new TestClient(member, channel, http, other);
+  }
+
+  <Q, R> Call<Q, R> open(MethodDescriptor<Q, R> method, Metadata headers) {
+    if (token != null) {
+      headers.put(
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+          "Bearer " + token.secretText());
+    }
+    var call = new Call<>(method, channel.newCall(method, CallOptions.DEFAULT));
+    call.call.start(call, headers);
+    call.call.request(Integer.MAX_VALUE);
+    return call;
+  }
+
+  Result call(MethodDescriptor<?, ?> method, String request) {
+    return open(method, new Metadata()).send(request).finish();
+  }
+
+  /** Sends an HTTP request, which is given as "METHOD /path" and an optional JSON body. */
+  HttpResponse<String> send(String request) throws IOException, InterruptedException {
+    String[] parts = request.split(" ", 3);
+    var builder =
+        HttpRequest.newBuilder(
+            URI.create("https://127.0.0.1:" + member.config().listen().httpPort() + parts[1]));
+    if (parts.length == 3) {
+      builder.header("Content-Type", "application/json");
+    }
+    if (token != null) {
+      builder.header("Authorization", "Bearer " + token.secretText());
+    }
+    builder.method(
+        parts[0],
+        parts.length == 3
+            ? BodyPublishers.ofString(parts[2].replace('\'', '"'))
+            : BodyPublishers.noBody());
+    return http.send(builder.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  Result request(String request) throws IOException, InterruptedException {
+    HttpResponse<String> response = send(request);
+    String code =
+        response.statusCode() == 200
+            ? "OK"
+            : new ObjectMapper().readTree(response.body()).path("code").asText();
+    return new Result(
+        code, response.headers() + response.body(), List.of(), Error.getDefaultInstance());
+  }
+}
