@@ -31,10 +31,11 @@ public final class Certificates {
   private Certificates() {}
 
   /**
-   * Returns the subject's common name (CN), or empty unless it has exactly one that is not blank.
+   * Returns the subject's common name (CN), or empty unless it has exactly one that is not blank. A
+   * malformed subject has no common name.
    */
   public static Optional<String> commonName(X509Certificate certificate) {
-    List<String> names = subject(certificate, BCStyle.CN);
+    List<String> names = subject(certificate, BCStyle.CN).orElse(List.of());
     return names.size() == 1 && !names.get(0).isBlank()
         ? Optional.of(names.get(0))
         : Optional.empty();
@@ -42,12 +43,12 @@ public final class Certificates {
 
   /** Returns the subject's organizations (O), sorted. */
   public static List<String> organizations(X509Certificate certificate) {
-    return subject(certificate, BCStyle.O);
+    return subjectOrWholeName(certificate, BCStyle.O);
   }
 
   /** Returns the subject's organizational units (OU), sorted. */
   public static List<String> units(X509Certificate certificate) {
-    return subject(certificate, BCStyle.OU);
+    return subjectOrWholeName(certificate, BCStyle.OU);
   }
 
   /** Returns the DNS names and IP addresses among the subject alternative names. */
@@ -109,17 +110,34 @@ public final class Certificates {
     }
   }
 
-  private static List<String> subject(X509Certificate certificate, ASN1ObjectIdentifier type) {
+  /**
+   * Returns the values of an attribute, or the whole name if the subject is malformed. An empty
+   * list would make such a certificate match the node certificates that lack the attribute.
+   */
+  private static List<String> subjectOrWholeName(
+      X509Certificate certificate, ASN1ObjectIdentifier type) {
+    return subject(certificate, type)
+        .orElseGet(() -> List.of(certificate.getSubjectX500Principal().getName()));
+  }
+
+  /** Returns the sorted values of an attribute, or empty if the subject is malformed. */
+  private static Optional<List<String>> subject(
+      X509Certificate certificate, ASN1ObjectIdentifier type) {
     var values = new ArrayList<String>();
-    for (RDN part :
-        X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()).getRDNs()) {
-      for (AttributeTypeAndValue attribute : part.getTypesAndValues()) {
-        if (attribute.getType().equals(type) && attribute.getValue() instanceof ASN1String text) {
-          values.add(text.getString());
+    try {
+      for (RDN part :
+          X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()).getRDNs()) {
+        for (AttributeTypeAndValue attribute : part.getTypesAndValues()) {
+          if (attribute.getType().equals(type) && attribute.getValue() instanceof ASN1String text) {
+            values.add(text.getString());
+          }
         }
       }
+    } catch (RuntimeException malformed) {
+      // The JDK accepts names that Bouncy Castle rejects, such as those with invalid UTF-8.
+      return Optional.empty();
     }
-    return values.stream().sorted().toList();
+    return Optional.of(values.stream().sorted().toList());
   }
 
   private static List<String> alternativeNames(X509Certificate certificate, int type) {
