@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The command-line options of {@code bench/compare}.
  *
- * @param commit the Git revision to compare with, which the shell script validates
+ * @param commit the Git revision to compare with, which the shell script validates, or {@link #TLS}
  * @param threshold the percentage by which HEAD may be worse before a benchmark case counts as a
  *     regression
  * @param json the output file for the results of all rounds, or null for none
@@ -22,6 +22,9 @@ record CompareOptions(
     PairedBenchmark.Durations durations,
     double threshold,
     @Nullable Path json) {
+  /** Takes the place of the commit to compare this tree with and without TLS and access control. */
+  static final String TLS = "--tls";
+
   private static final List<BenchmarkCase> ROWS =
       List.of(
           BenchmarkCase.PUT_256, BenchmarkCase.PUT_1, BenchmarkCase.GET_256, BenchmarkCase.GET_1);
@@ -39,7 +42,7 @@ record CompareOptions(
     Path json = null;
     for (var rest = arguments.iterator(); rest.hasNext(); ) {
       var name = rest.next();
-      if (!name.startsWith("-")) {
+      if (!name.startsWith("-") || name.equals(TLS)) {
         commit = onlyOne(commit, name);
         continue;
       }
@@ -55,10 +58,15 @@ record CompareOptions(
       }
     }
     if (commit == null) {
-      throw new IllegalArgumentException("specify a commit to compare with, such as HEAD~1");
+      throw new IllegalArgumentException(
+          "specify a commit to compare with, such as HEAD~1, or --tls");
     }
     return new CompareOptions(
         commit, rows, new PairedBenchmark.Durations(rounds, seconds, warmUp), threshold, json);
+  }
+
+  boolean comparesTls() {
+    return commit.equals(TLS);
   }
 
   /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */
@@ -68,6 +76,10 @@ record CompareOptions(
 
   private static String onlyOne(@Nullable String before, String commit) {
     if (before == null) return commit;
+    if (before.equals(TLS) || commit.equals(TLS)) {
+      throw new IllegalArgumentException(
+          "--tls compares this tree with itself, and takes no commit");
+    }
     throw new IllegalArgumentException(
         "expected one commit, but got \"%s\" and \"%s\"".formatted(before, commit));
   }

@@ -34,9 +34,9 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   private record Task(
       BenchmarkCase row, int number, int seconds, List<Long> nodes, List<Long> waiting)
       implements Serializable {
-    @Nullable BenchmarkRoundResult run(List<String> endpoints)
+    @Nullable BenchmarkRoundResult run(List<String> endpoints, String clientOptions)
         throws IOException, InterruptedException {
-      try (var load = new StandardLoad(QuorateClients.open(endpoints, row), row)) {
+      try (var load = new StandardLoad(QuorateClients.open(endpoints, clientOptions, row), row)) {
         if (seconds > 0) return load.measure(number, seconds, processes(nodes), processes(waiting));
         load.fill();
         return null;
@@ -52,8 +52,10 @@ public final class LoadGeneratorProcess implements AutoCloseable {
    * Starts the child process.
    *
    * @param libraries the directory that contains the jars of the build under test
+   * @param clientOptions connection string options, each preceded by an ampersand
    */
-  LoadGeneratorProcess(Path libraries, List<String> endpoints) throws IOException {
+  LoadGeneratorProcess(Path libraries, List<String> endpoints, String clientOptions)
+      throws IOException {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
     // A fixed heap and a single GC thread keep the generator from affecting the measurement.
@@ -63,7 +65,8 @@ public final class LoadGeneratorProcess implements AutoCloseable {
     var generator = "target/classes:../harness/target/classes:../checker/target/classes";
     command.addAll(List.of("-cp", generator + ":" + libraries + "/*"));
     command.add(LoadGeneratorProcess.class.getName());
-    command.addAll(endpoints);
+    command.add(String.join(",", endpoints));
+    command.add(clientOptions);
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     tasks = new ObjectOutputStream(process.getOutputStream());
     // Flush the object stream's header now, because the child blocks until it has read the
@@ -73,12 +76,13 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   }
 
   /** Runs in the child process, and executes tasks from standard input until it is closed. */
-  public static void main(String[] endpoints) throws Exception {
+  public static void main(String[] arguments) throws Exception {
+    var endpoints = List.of(arguments[0].split(","));
     var responses = new ObjectOutputStream(ProgressLog.reserveStdout());
     responses.flush();
     try (var tasks = new ObjectInputStream(System.in)) {
       while (true) {
-        responses.writeObject(execute((Task) tasks.readObject(), List.of(endpoints)));
+        responses.writeObject(execute((Task) tasks.readObject(), endpoints, arguments[1]));
         responses.flush();
       }
     } catch (EOFException e) {
@@ -88,10 +92,10 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   }
 
   /** Runs a task and returns its result, or an error message if it fails. */
-  private static @Nullable Object execute(Task task, List<String> endpoints)
+  private static @Nullable Object execute(Task task, List<String> endpoints, String clientOptions)
       throws InterruptedException {
     try {
-      return task.run(endpoints);
+      return task.run(endpoints, clientOptions);
     } catch (IOException | RuntimeException | LinkageError e) {
       return e.toString();
     }

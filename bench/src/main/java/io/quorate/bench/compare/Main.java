@@ -19,7 +19,8 @@ import java.util.TreeMap;
 /**
  * Compares the performance of this build with that of a baseline commit, which {@code
  * bench/compare} has already built; see {@code docs/concepts/performance.md}. The script passes
- * paths and commit names as system properties.
+ * paths and commit names as system properties. With {@code --tls}, the baseline is this build in
+ * plaintext.
  */
 public final class Main {
   /**
@@ -44,8 +45,12 @@ public final class Main {
 
   public static void main(String[] arguments) throws Exception {
     var options = CompareOptions.orExit(arguments);
-    var head = new QuorateBuild("HEAD", Path.of("../cli/target/quorate.jar").toRealPath());
-    var commit = new QuorateBuild(property("commit"), Path.of(property("jar")));
+    var jar = Path.of("../cli/target/quorate.jar").toRealPath();
+    var head = new QuorateBuild("HEAD", jar, options.comparesTls());
+    var commit =
+        options.comparesTls()
+            ? new QuorateBuild("plaintext", jar, false)
+            : new QuorateBuild(property("commit"), Path.of(property("jar")), false);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stopAll(head, commit), "compare-end"));
     var command = "bench/compare " + String.join(" ", arguments);
     System.exit(new Main(options, command, head, commit).run(Path.of(property("directory"))));
@@ -77,8 +82,15 @@ public final class Main {
     ProgressLog.line("%s%n%s, %s", command, machine, began);
     var comparison = new CommitComparison(commit.name(), options.threshold(), measure(directory));
     output.printf(
-        "%s%n%s, %s%nHEAD is %s, compared with %s; %s%n%s%n",
-        command, machine, began, property("head"), commit.name(), versions, warnings(machine));
+        "%s%n%s, %s%nHEAD is %s%s, compared with %s; %s%n%s%n",
+        command,
+        machine,
+        began,
+        property("head"),
+        options.comparesTls() ? " with TLS and access control" : "",
+        commit.name(),
+        versions,
+        warnings(machine));
     output.print(RegressionTextReport.of(comparison));
     write(machine, began, comparison);
     if (comparison.isPartial()) {

@@ -9,6 +9,7 @@ import io.quorate.json.Json;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ final class QuorateBuild implements BenchmarkedStore {
 
   private final String name;
   private final Path jar;
+  private final boolean secured;
   private List<Node> nodes = List.of();
 
   /**
@@ -51,7 +53,13 @@ final class QuorateBuild implements BenchmarkedStore {
 
   private volatile @Nullable LoadGeneratorProcess generator;
 
-  QuorateBuild(String name, Path jar) {
+  /**
+   * Creates a build whose cluster is not running yet.
+   *
+   * @param secured whether the cluster uses TLS and access control
+   */
+  QuorateBuild(String name, Path jar, boolean secured) {
+    this.secured = secured;
     this.name = name;
     this.jar = jar;
   }
@@ -87,11 +95,37 @@ final class QuorateBuild implements BenchmarkedStore {
   public void start(Path path) throws IOException, InterruptedException {
     directory = path;
     var port = Integer.toString(PortAllocator.blocks(NODES));
-    var up = quorate("up", "--data", path + "", "--nodes", NODES + "", "--base-port", port);
+    var command =
+        new ArrayList<>(
+            List.of("up", "--data", path + "", "--nodes", NODES + "", "--base-port", port));
+    if (secured) command.add("--tls");
+    var up = quorate(command.toArray(String[]::new));
     if (Json.parse(up) instanceof Map<?, ?> json && json.get("nodes") instanceof List<?> all) {
       nodes = all.stream().map(node -> Node.of((Map<?, ?>) node)).toList();
     }
-    generator = new LoadGeneratorProcess(libraries(), nodes.stream().map(Node::address).toList());
+    generator =
+        new LoadGeneratorProcess(
+            libraries(),
+            nodes.stream().map(Node::address).toList(),
+            secured ? createUser(path) : "");
+  }
+
+  /**
+   * Creates a user that may access only the benchmark's keys, so that every operation is checked
+   * against a grant. Returns the connection string options that authenticate as this user.
+   */
+  private String createUser(Path path) throws IOException, InterruptedException {
+    var data = "--data=" + path;
+    var token = path.resolve("bench.token");
+    var _ = quorate("role", "create", "bench", data);
+    var _ = quorate("role", "grant", "bench", "read,write", "--prefix", "bench/", data);
+    var _ = quorate("user", "create", "bench", "--role", "bench", data);
+    var _ = quorate("token", "create", "bench", "--file", token.toString(), data);
+    return "&cacert=%s&token-file=%s".formatted(encode(path.resolve("tls/ca.pem")), encode(token));
+  }
+
+  private static String encode(Path file) {
+    return URLEncoder.encode(file.toString(), StandardCharsets.UTF_8);
   }
 
   /** Runs a CLI command of this build and returns its JSON output. */

@@ -21,8 +21,19 @@ public final class QuorateClients {
 
   /** Opens the clients for a benchmark case, given the gRPC addresses of all nodes. */
   public static ClientPool open(List<String> endpoints, BenchmarkCase row) {
+    return open(endpoints, "", row);
+  }
+
+  /**
+   * Opens the clients for a benchmark case with additional options.
+   *
+   * @param extraOptions connection string options, each preceded by an ampersand
+   */
+  public static ClientPool open(List<String> endpoints, String extraOptions, BenchmarkCase row) {
     var clients = new ArrayList<QuorateClient>();
-    for (var i = 0; i < row.connections(1); i++) clients.add(client(endpoints, row.work()));
+    for (var i = 0; i < row.connections(1); i++) {
+      clients.add(client(endpoints, extraOptions, row.work()));
+    }
     var targets =
         clients.stream()
             .map(client -> client.kv().async())
@@ -31,7 +42,8 @@ public final class QuorateClients {
     return new ClientPool(targets, () -> close(clients));
   }
 
-  private static QuorateClient client(List<String> endpoints, OperationType work) {
+  private static QuorateClient client(
+      List<String> endpoints, String extraOptions, OperationType work) {
     var options =
         switch (work) {
           case PUT, GET -> "";
@@ -40,7 +52,7 @@ public final class QuorateClients {
           case GET_EVENTUAL -> "&consistency=eventual&preference=secondary";
         };
     var url = "quorate://%s/?client-name=bench%s".formatted(String.join(",", endpoints), options);
-    var builder = QuorateClient.builder().connectionString(url);
+    var builder = QuorateClient.builder().connectionString(url + extraOptions);
     runCallbacksInline(builder);
     return builder.build();
   }

@@ -44,6 +44,14 @@ class CompareOptionsTest {
   }
 
   @Test
+  void acceptsTlsInsteadOfACommit() {
+    var options = CompareOptions.parse(List.of("--tls", "--rows", "get-256"));
+    assertTrue(options.comparesTls());
+    assertEquals(List.of(BenchmarkCase.GET_256), options.rows());
+    assertRejected("--tls compares this tree with itself", "HEAD~1", "--tls");
+  }
+
+  @Test
   void rejectsInvalidArguments() {
     assertRejected("specify a commit to compare with");
     assertRejected("specify a commit to compare with", "--rounds", "3");
