@@ -1,0 +1,24 @@
+package io.quorate.fuzz;
+
+/** The privileges with which an input is sent. */
+enum Role {
+  ANONYMOUS,
+
+  /** Has all permissions on keys and collections whose names start with "app", and no others. */
+  RESTRICTED,
+
+  ADMIN;
+
+  /** The prefix of the users and roles that the targets depend on, and that no input may change. */
+  static final String RESERVED_PREFIX = "fixture-";
+
+  /** Returns the role that a byte of an input selects. */
+  static Role of(byte selector) {
+    return values()[Math.floorMod(selector, values().length)];
+  }
+
+  /** Returns the name of this role's user and certificate. */
+  String user() {
+    return RESERVED_PREFIX + ordinal();
+  }
+}
