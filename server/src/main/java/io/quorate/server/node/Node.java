@@ -181,6 +181,10 @@ public final class Node implements AutoCloseable {
               admin.configurator::configure,
               admin::promote);
       this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
+    } catch (IOException | RuntimeException e) {
+      // Release the data directory, so that an embedding application can try again.
+      resources.close();
+      throw e;
     }
   }
 
