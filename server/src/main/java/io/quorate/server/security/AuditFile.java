@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import io.quorate.server.concurrent.NodeThreads;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class AuditFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
   private static final long MAX_QUEUED_BYTES = 8 << 20;
   private static final int ROTATED_FILES = 4;
 
@@ -149,6 +151,11 @@ public final class AuditFile implements AutoCloseable {
   public void close() {
     writer.close();
     log.reportSuppressed();
-    flush();
+    // The last write runs on another thread, so that a stalled disk cannot block the shutdown.
+    try {
+      NodeThreads.platform().name("quorate-audit").start(this::flush).join(CLOSE_TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

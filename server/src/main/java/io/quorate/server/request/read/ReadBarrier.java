@@ -1,5 +1,6 @@
 package io.quorate.server.request.read;
 
+import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ConsistencyToken;
@@ -91,7 +92,7 @@ final class ReadBarrier {
       catchingUp =
           CompletableFuture.completedFuture(Deadline.after(CATCH_UP_TIMEOUT))
               .thenCompose(this::confirmed)
-              .thenRun(onCaughtUp)
+              .thenRunAsync(onCaughtUp, AsyncCalls.VIRTUAL_THREADS)
               .thenRun(() -> readsBlocked = false)
               // A failure can be ignored, because the next call starts a new attempt to catch up.
               .exceptionally(failure -> null);

@@ -45,8 +45,7 @@ public final class AuthPolicyStore implements AuthPolicySource {
   private @Nullable AuthPolicyRecord latest;
 
   /** Whether {@link #latest} may be arbitrarily old, because the node has not caught up yet. */
-  @GuardedBy("this")
-  private boolean catchingUp;
+  private volatile boolean catchingUp;
 
   /**
    * Loads the durable copy, if there is one.
@@ -119,7 +118,7 @@ public final class AuthPolicyStore implements AuthPolicySource {
   }
 
   /** Returns whether the node must catch up with the leader before it knows the policy. */
-  public synchronized boolean isCatchingUp() {
+  public boolean isCatchingUp() {
     return catchingUp;
   }
 
