@@ -128,7 +128,7 @@ public final class HttpServer implements AutoCloseable {
                         .get()
                         .map(
                             reason ->
-                                authorizer.isAuthenticated(context.caller())
+                                authorizer.maySeeProbeReason(context.caller())
                                     ? reason
                                     : "authenticate to see the reason"))));
   }
