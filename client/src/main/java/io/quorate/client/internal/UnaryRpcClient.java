@@ -171,7 +171,9 @@ final class UnaryRpcClient {
       return callOnce(channel, method, request, deadline - System.nanoTime());
     } catch (StatusRuntimeException failed) {
       // On an established TLS connection, an alert does not prove that the request had no effect.
-      if (idempotent || !context.channels.security.usesTls()) {
+      // An error from the server may quote a handshake failure of its own, with another node.
+      if (ErrorMapper.error(failed.getTrailers()) == null
+          && (idempotent || !context.channels.security.usesTls())) {
         throwIfHandshakeFailed(address, failed);
       }
       var text =
