@@ -25,7 +25,7 @@ final class TornReads implements ReadApi {
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
     var reply = delegate.read(request, context);
-    return request.hasMultiGet() ? reply.thenApply(this::torn) : reply;
+    return request.getMultiGet().getKeysCount() > 0 ? reply.thenApply(this::torn) : reply;
   }
 
   private ReadReply torn(ReadReply reply) {
