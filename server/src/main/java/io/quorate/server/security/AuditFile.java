@@ -1,6 +1,5 @@
 package io.quorate.server.security;
 
-import io.quorate.server.concurrent.NodeThreads;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
@@ -8,6 +7,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;

@@ -133,7 +133,7 @@ class AuthorizerTest {
   void anUnknownPolicyMakesTheNodeUnavailable() {
     policy = Optional.empty();
     assertTrue(rejection(ALICE).startsWith("UNAVAILABLE"));
-    assertFalse(authorizer.isAuthenticated(ALICE));
+    assertTrue(authorizer.maySeeProbeReason(ALICE));
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.quorate.server.request.read;
 
-import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ConsistencyToken;
@@ -14,6 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.StateAccess;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.OptionalLong;
