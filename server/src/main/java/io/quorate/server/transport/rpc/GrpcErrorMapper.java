@@ -1,5 +1,7 @@
 package io.quorate.server.transport.rpc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -34,6 +36,12 @@ public final class GrpcErrorMapper {
    * trailers, which are limited to 8 KiB per call.
    */
   private static final int MAX_EMBEDDED_REPLY_BYTES = 4 << 10;
+
+  // These limits keep the trailers below 8 KiB although a message may quote a long request field.
+  // Base64 adds a third to the error's size, and percent-encoding can triple the description's.
+  private static final int MAX_ERROR_BYTES = 4_608;
+  private static final int MAX_MESSAGE_BYTES = 2_048;
+  private static final int MAX_DESCRIPTION_BYTES = 512;
 
   private final String nodeName;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
@@ -88,12 +96,28 @@ public final class GrpcErrorMapper {
 
   static StatusRuntimeException toStatus(Error error) {
     Metadata trailers = new Metadata();
-    boolean fits = error.getWrite().getSerializedSize() <= MAX_EMBEDDED_REPLY_BYTES;
-    trailers.put(TRAILER, fits ? error : error.toBuilder().clearWrite().build());
+    Error sent =
+        error.toBuilder().setMessage(abbreviate(error.getMessage(), MAX_MESSAGE_BYTES)).build();
+    boolean fits =
+        sent.getWrite().getSerializedSize() <= MAX_EMBEDDED_REPLY_BYTES
+            && sent.getSerializedSize() <= MAX_ERROR_BYTES;
+    trailers.put(TRAILER, fits ? sent : sent.toBuilder().clearWrite().build());
     return grpcCode(error.getCode())
         .toStatus()
-        .withDescription(error.getCode() + ": " + error.getMessage())
+        .withDescription(
+            abbreviate(error.getCode() + ": " + error.getMessage(), MAX_DESCRIPTION_BYTES))
         .asRuntimeException(trailers);
+  }
+
+  /** Shortens a text to about {@code maxBytes} of UTF-8 by omitting its middle. */
+  private static String abbreviate(String text, int maxBytes) {
+    byte[] bytes = text.getBytes(UTF_8);
+    int half = maxBytes / 2;
+    return bytes.length <= maxBytes
+        ? text
+        : new String(bytes, 0, half, UTF_8)
+            + "..."
+            + new String(bytes, bytes.length - half, half, UTF_8);
   }
 
   /**
