@@ -63,6 +63,23 @@ public final class ChannelSecurity {
     return tls != null;
   }
 
+  /** Adds a likely cause to the error of a node that may not have received the certificate. */
+  @Nullable Error withHint(@Nullable Error error) {
+    if (error == null
+        || error.getCode() != ErrorCode.UNAUTHENTICATED
+        || token != null
+        || tls == null
+        || !tls.mayOmitCertificate()) {
+      return error;
+    }
+    return error.toBuilder()
+        .setMessage(
+            error.getMessage()
+                + ". A node accepts a client certificate with an Ed25519, P-521 or RSA-PSS key only"
+                + " if its own certificate or CA has such a key; otherwise use RSA, P-256 or P-384")
+        .build();
+  }
+
   /** Reloads the files that have changed. Blocks, so it must not run on the event loop. */
   void refresh() {
     if (tls != null) {

@@ -13,6 +13,7 @@ import io.quorate.tls.TlsConfigException;
 import io.quorate.tls.TrustAnchors;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -78,6 +79,15 @@ final class ClientTls {
       }
     }
     return alert == null ? null : explainAlert(alert);
+  }
+
+  /**
+   * Returns whether a node that uses BoringSSL does not ask for the client certificate's key type.
+   * The handshake then succeeds without the certificate.
+   */
+  boolean mayOmitCertificate() {
+    var certificate = loaded.get().certificate();
+    return certificate != null && Certificates.needJdkProvider(List.of(certificate));
   }
 
   private String explainAlert(String alert) {

@@ -322,7 +322,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
           if (closed) {
             return;
           }
-          var error = ErrorMapper.error(trailers);
+          var error = security.withHint(ErrorMapper.error(trailers));
           if (error == null && !established) {
             error = security.handshakeError(status);
           }

@@ -105,7 +105,7 @@ final class UnaryRpcClient {
                 ? Math.min(FIRST_ATTEMPT_TIMEOUT_NANOS << Math.min(count, 8), remaining)
                 : remaining);
       } catch (StatusRuntimeException failed) {
-        var error = ErrorMapper.error(failed.getTrailers());
+        var error = context.channels.security.withHint(ErrorMapper.error(failed.getTrailers()));
         attempts.add(
             connection.node()
                 + ": "
@@ -180,7 +180,7 @@ final class UnaryRpcClient {
           address + ": " + ErrorMapper.text(address, failed.getStatus(), failed.getTrailers());
       throw exception(
           failed,
-          ErrorMapper.error(failed.getTrailers()),
+          context.channels.security.withHint(ErrorMapper.error(failed.getTrailers())),
           idempotent,
           address,
           address,
