@@ -27,7 +27,7 @@ final class JettyListener implements AutoCloseable {
    */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
-  private static final int THREAD_IDLE_MS = 30_000;
+  private static final int THREAD_IDLE_MS = 5_000;
   private static final int IDLE_TIMEOUT_AT_LIMIT_MS = 1000;
 
   private final Server server;
@@ -88,6 +88,8 @@ final class JettyListener implements AutoCloseable {
     QueuedThreadPool threads =
         new QueuedThreadPool(
             MAX_CONNECTIONS + 1, 1, THREAD_IDLE_MS, 0, new LinkedBlockingQueue<>(), null);
+    // By default, Jetty stops only one thread per idle timeout, so those of a burst stay for hours.
+    threads.setMaxEvictCount(MAX_CONNECTIONS);
     threads.setName("quorate-http");
     threads.setDaemon(true);
     return threads;
