@@ -10,15 +10,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the commands in the README and the tutorial, and requires each to exit with status 0.
+ * Runs the commands in the README, the tutorial and the security guide, and requires each to exit with status 0.
  *
- * <p>A command is a line that starts with {@code "$ "} in a {@code console} code block. Each runs
- * in its own shell, so it must fit on one line and cannot set variables for later commands. The
+ * <p>A command is a line that starts with {@code "$ "} in a {@code console} code block. A
+ * trailing backslash continues it on the next line. Each command runs in its own shell, so it cannot set variables for later commands. The
  * test prints a transcript, from which the pages' sample output can be updated.
  */
 class DocumentedCommandsIT {
@@ -29,6 +31,17 @@ class DocumentedCommandsIT {
   @ParameterizedTest
   @ValueSource(strings = {"README.md", "docs/getting-started.md"})
   void everyCommandSucceeds(String page, @TempDir Path directory) throws Exception {
+    runPage(page, directory);
+  }
+
+  /** The guide's nine node restarts take too long for the integration tier. */
+  @Test
+  @Tag(Tier.CONSENSUS)
+  void everyCommandOfTheSecurityGuideSucceeds(@TempDir Path directory) throws Exception {
+    runPage("docs/guides/security.md", directory);
+  }
+
+  private static void runPage(String page, Path directory) throws Exception {
     var commands = commands(ROOT.resolve(page));
     assertFalse(commands.isEmpty(), page + " has no commands in console blocks");
     var launcher = Files.createSymbolicLink(directory.resolve("quorate"), ROOT.resolve("quorate"));
@@ -61,6 +74,8 @@ class DocumentedCommandsIT {
     var inConsoleBlock = false;
     for (var line : Files.readAllLines(page)) {
       if (line.startsWith("```")) inConsoleBlock = line.equals("```console");
+      else if (!commands.isEmpty() && commands.getLast().endsWith("\\"))
+        commands.add(commands.removeLast() + "\n" + line);
       else if (inConsoleBlock && line.startsWith(PROMPT))
         commands.add(line.substring(PROMPT.length()));
     }
