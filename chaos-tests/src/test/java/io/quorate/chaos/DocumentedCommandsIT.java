@@ -17,11 +17,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the commands in the README, the tutorial and the security guide, and requires each to exit with status 0.
+ * Runs the commands in the README, the tutorial and the security guide, and requires each to exit
+ * with status 0.
  *
- * <p>A command is a line that starts with {@code "$ "} in a {@code console} code block. A
- * trailing backslash continues it on the next line. Each command runs in its own shell, so it cannot set variables for later commands. The
- * test prints a transcript, from which the pages' sample output can be updated.
+ * <p>A command is a line that starts with {@code "$ "} in a {@code console} code block. A trailing
+ * backslash continues it on the next line. Each command runs in its own shell, so it cannot set
+ * variables for later commands. The test prints a transcript, from which the pages' sample output
+ * can be updated.
  */
 class DocumentedCommandsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
