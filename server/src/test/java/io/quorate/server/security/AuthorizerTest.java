@@ -133,7 +133,8 @@ class AuthorizerTest {
   void anUnknownPolicyMakesTheNodeUnavailable() {
     policy = Optional.empty();
     assertTrue(rejection(ALICE).startsWith("UNAVAILABLE"));
-    assertTrue(authorizer.maySeeProbeReason(ALICE));
+    assertFalse(authorizer.maySeeProbeReason(ALICE));
+    assertTrue(authorizer.maySeeProbeReason(caller(new Credentials.ClientCertificate("alice"))));
   }
 
   @Test
