@@ -6,6 +6,7 @@ import io.quorate.server.cluster.membership.LogMessageDeduplicator;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,9 @@ public final class DrainState implements AutoCloseable {
   private final PeriodicTask task;
   private volatile boolean draining;
 
+  /** The number of running {@link #begin} calls. The task starts no transfer during one. */
+  private final AtomicInteger activeRequests = new AtomicInteger();
+
   public DrainState(Replicator replicator, LeadershipTransfer leadershipTransfer) {
     this(replicator, leadershipTransfer, RETRY_INTERVAL);
   }
@@ -57,18 +61,20 @@ public final class DrainState implements AutoCloseable {
    *     draining
    */
   public void begin(String requestedBy, Deadline deadline) {
-    draining = true;
-    if (!replicator.leadership().ready()) {
-      return;
-    }
+    activeRequests.incrementAndGet();
     try {
-      leadershipTransfer.stepDown("drain", requestedBy, deadline);
+      draining = true;
+      if (replicator.leadership().ready()) {
+        leadershipTransfer.stepDown("drain", requestedBy, deadline);
+      }
     } catch (RequestException e) {
       // Report the failure only if this node is still the leader. The background retry task may
       // have transferred leadership in the meantime.
       if (replicator.leadership().isLeader()) {
         throw e;
       }
+    } finally {
+      activeRequests.decrementAndGet();
     }
   }
 
@@ -77,7 +83,7 @@ public final class DrainState implements AutoCloseable {
   }
 
   private void yieldIfLeading() {
-    if (!draining || !replicator.leadership().ready()) {
+    if (!draining || activeRequests.get() > 0 || !replicator.leadership().ready()) {
       logDeduplicator.clear();
       return;
     }
