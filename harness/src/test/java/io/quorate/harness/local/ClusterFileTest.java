@@ -33,7 +33,7 @@ class ClusterFileTest {
              "grpc": "127.0.0.1:7410", "raft": "127.0.0.1:7411", "http": "127.0.0.1:7412",
              "data_dir": "DIR/n2/data", "log": "DIR/n2/node.log", "config": "DIR/n2/quorate.yaml"}
           ],
-          "mode": "consensus", "base_port": 7400, "settings": {"preset": "wan"}
+          "mode": "consensus", "base_port": 7400, "tls": true, "settings": {"preset": "wan"}
         }
         """
             .replace("DIR", directory.toString());
