@@ -84,9 +84,13 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     try {
       var signature =
           Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "Ed25519");
+      // JDK 17 cannot verify an Ed25519 signature of an empty message.
+      byte[] message = {1};
       signature.initSign(key);
+      signature.update(message);
       byte[] signed = signature.sign();
       signature.initVerify(publicKey);
+      signature.update(message);
       return signature.verify(signed);
     } catch (GeneralSecurityException | RuntimeException e) {
       return false;
