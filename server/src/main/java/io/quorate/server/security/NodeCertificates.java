@@ -231,7 +231,7 @@ public final class NodeCertificates {
         && Certificates.units(peer.certificate()).isEmpty();
   }
 
-  /** Returns the identity that a chain proves now, after its key was verified in a handshake. */
+  /** Returns the current identity of a chain whose key was verified in a handshake. */
   Credentials identify(List<X509Certificate> chain) {
     X509Certificate leaf = chain.getFirst();
     boolean fromClientCa = rejection(clientTrust, chain, false).isEmpty();

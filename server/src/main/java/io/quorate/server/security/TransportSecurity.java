@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TLS state that all ports and outgoing connections of a node share. It reloads the
- * certificates, and decides which identity a connection has proven. Thread-safe.
+ * certificates, and decides which identity a connection has. Thread-safe.
  */
 public final class TransportSecurity {
   /** An instance without TLS, for connections within one process and for tests. */
@@ -171,8 +171,8 @@ public final class TransportSecurity {
   }
 
   /**
-   * Returns the identity that a connection proved in its handshake. The result is computed once for
-   * each connection.
+   * Returns the identity that was verified in a connection's handshake. The result is computed once
+   * for each connection.
    *
    * @param session the connection's TLS session, or null for a plaintext connection
    */
@@ -189,9 +189,9 @@ public final class TransportSecurity {
   }
 
   /**
-   * Returns whether an established connection still proves its original identity. It does not once
-   * its certificate has expired or its CA has been removed. Such a connection must be closed, so
-   * that the other side reconnects with its current certificate.
+   * Returns whether an established connection still has its original identity. It does not once its
+   * certificate has expired or its CA has been removed. Such a connection must be closed, so that
+   * the other side reconnects with its current certificate.
    */
   public boolean isStillTrusted(SSLSession session) {
     return identify(session).equals(verify(session));
