@@ -27,6 +27,14 @@ final class JettyListener implements AutoCloseable {
    */
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
+  /**
+   * The number of threads that accept connections. Without one, Jetty accepts on the selector
+   * thread, where it can close the port permanently while it enforces the connection limit.
+   */
+  private static final int ACCEPTORS = 1;
+
+  private static final int SELECTORS = 1;
+
   private static final int THREAD_IDLE_MS = 5_000;
   private static final int IDLE_TIMEOUT_AT_LIMIT_MS = 1000;
 
@@ -54,8 +62,8 @@ final class JettyListener implements AutoCloseable {
             null,
             null,
             null,
-            0,
-            1,
+            ACCEPTORS,
+            SELECTORS,
             detector,
             new HttpConnectionFactory(createHttpConfiguration()));
     connector.setHost(config.host());
@@ -87,7 +95,12 @@ final class JettyListener implements AutoCloseable {
   private static QueuedThreadPool createThreadPool() {
     QueuedThreadPool threads =
         new QueuedThreadPool(
-            MAX_CONNECTIONS + 1, 1, THREAD_IDLE_MS, 0, new LinkedBlockingQueue<>(), null);
+            MAX_CONNECTIONS + ACCEPTORS + SELECTORS,
+            ACCEPTORS + SELECTORS,
+            THREAD_IDLE_MS,
+            0,
+            new LinkedBlockingQueue<>(),
+            null);
     // By default, Jetty stops only one thread per idle timeout, so those of a burst stay for hours.
     threads.setMaxEvictCount(MAX_CONNECTIONS);
     threads.setName("quorate-http");
