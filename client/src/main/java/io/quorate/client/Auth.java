@@ -48,9 +48,9 @@ public interface Auth {
   void enable();
 
   /**
-   * Turns access control off, except on nodes with {@code auth.required}. Users, roles and tokens
-   * are kept.
+   * Turns access control off. Users, roles and tokens are kept.
    *
+   * @throws UnsafeOperationException if the responding node or the leader has {@code auth.required}
    * @throws QuorateException if the call fails or times out
    */
   void disable();

@@ -46,7 +46,7 @@ public final class AuthCommand extends CommandGroup {
       name = "disable",
       description = {
         "Turns access control off. Users, roles and tokens are kept.",
-        "Nodes with auth.required: true continue to enforce it."
+        "Refused if the responding node or the leader has auth.required: true."
       },
       footer = {"", "Example:", "  quorate auth disable"})
   static final class AuthDisableCommand extends AuthChangeCommand {
@@ -54,9 +54,7 @@ public final class AuthCommand extends CommandGroup {
     @Override
     Result change(Auth auth) {
       auth.disable();
-      return new Result(
-          "Access control is disabled, except on nodes with auth.required: true.",
-          Json.fields().add("enabled", false));
+      return new Result("Access control is disabled.", Json.fields().add("enabled", false));
     }
   }
 

@@ -156,6 +156,11 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void accessControlCannotBeDisabledWhileItIsRequired() {
+    assertTrue(local(ExitCode.REFUSED, "auth disable").err().contains("auth.required"));
+  }
+
+  @Test
   void rejectsInvalidOptionsWithoutRepeatingSecrets() {
     var secret = BearerToken.generate().secretText();
     for (var option : new String[] {"--token-file ", "--token "}) {

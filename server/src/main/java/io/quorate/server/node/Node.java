@@ -1,5 +1,6 @@
 package io.quorate.server.node;
 
+import io.quorate.server.security.EnforcementLog;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.NodeStatus;
@@ -139,6 +140,7 @@ public final class Node implements AutoCloseable {
       AuditLog audit = resources.add(new AuditFile(config.audit(), profile.name())).log();
       this.authorizer =
           new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
+      EnforcementLog.start(policies, config.auth().required());
       resources.add(authorizer.startRevocationChecks(policies));
       this.serving = new NodeServingState(profile, directory, bootstrap, security, authorizer);
       this.peers =

@@ -32,6 +32,7 @@ public final class AuthAdmin implements AuthApi {
   private final WriteService writes;
   private final RemoteCall remote;
   private final TlsMode tlsMode;
+  private final boolean required;
 
   /** Sends a change to the node at a gRPC address, on behalf of the caller. */
   public interface RemoteCall {
@@ -39,19 +40,26 @@ public final class AuthAdmin implements AuthApi {
         String address, AuthChange change, RequestContext call);
   }
 
+  /**
+   * Creates the API.
+   *
+   * @param required the node's {@code auth.required} setting
+   */
   public AuthAdmin(
       Replicator replicator,
       StateAccess state,
       ReadService reads,
       WriteService writes,
       RemoteCall remote,
-      TlsMode tlsMode) {
+      TlsMode tlsMode,
+      boolean required) {
     this.forwarder = new LeaderForwarder(replicator);
     this.state = state;
     this.reads = reads;
     this.writes = writes;
     this.remote = remote;
     this.tlsMode = tlsMode;
+    this.required = required;
   }
 
   @Override
@@ -75,6 +83,10 @@ public final class AuthAdmin implements AuthApi {
     }
     if (change.getSetEnabled()) {
       checkCanEnable(call.caller().principal());
+    } else if (change.hasSetEnabled() && required) {
+      throw RequestException.refused(
+          "access control cannot be disabled while auth.required is true; remove the setting from"
+              + " all nodes and restart them first");
     }
     long index =
         forwarder.onLeader(

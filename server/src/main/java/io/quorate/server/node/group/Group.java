@@ -179,7 +179,8 @@ public final class Group implements AutoCloseable {
         requests.reader,
         requests.writes,
         new GrpcPeerAdminClient(core.node.members())::changePolicy,
-        core.config.tls().mode());
+        core.config.tls().mode(),
+        core.config.auth().required());
   }
 
   /** Returns the API that serves client reads and writes. */
