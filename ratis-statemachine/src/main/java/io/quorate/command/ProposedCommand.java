@@ -57,7 +57,9 @@ public record ProposedCommand(
     boolean affectsResult =
         user.restricted()
             || command instanceof SessionOperation.Open
-            || command instanceof LeaseOperation.Grant;
+            || command instanceof LeaseOperation.Grant
+            || (command instanceof KvOperation.Put put && put.leaseId() != 0)
+            || command instanceof KvOperation.Transaction;
     return affectsResult
         ? new ProposedCommand(sessionId, sequence, acknowledged, command, wire, user)
         : this;

@@ -303,8 +303,8 @@ final class CommandApplier {
     }
 
     @Override
-    public boolean leaseAlive(long leaseId) {
-      return leases.isUsable(leaseId, requester);
+    public Result.@Nullable Rejected checkAttach(long leaseId) {
+      return leases.checkAttach(leaseId, requester);
     }
 
     @Override

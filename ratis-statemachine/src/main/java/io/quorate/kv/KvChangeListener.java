@@ -1,11 +1,13 @@
 package io.quorate.kv;
 
 import io.quorate.command.KeyValue;
+import io.quorate.command.Result;
+import org.jspecify.annotations.Nullable;
 
 /** Callbacks through which key-value writes update leases and the change log. */
 public interface KvChangeListener {
-  /** Returns whether the lease is alive and the current command may attach keys to it. */
-  boolean leaseAlive(long leaseId);
+  /** Returns why the current command may not attach keys to a lease, or null if it may. */
+  Result.@Nullable Rejected checkAttach(long leaseId);
 
   /**
    * Called after a key is written.

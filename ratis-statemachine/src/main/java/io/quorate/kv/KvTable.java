@@ -44,11 +44,9 @@ public final class KvTable {
     if (!satisfies(put.precondition(), old)) {
       return preconditionFailed(put.key(), put.precondition(), old);
     }
-    if (put.leaseId() != 0 && !effects.leaseAlive(put.leaseId())) {
-      return new Result.Rejected(
-          Result.Reason.NOT_FOUND,
-          "lease " + put.leaseId() + " does not exist or has ended",
-          version(old));
+    Result.Rejected unusable = put.leaseId() == 0 ? null : effects.checkAttach(put.leaseId());
+    if (unusable != null) {
+      return new Result.Rejected(unusable.reason(), unusable.message(), version(old));
     }
     var record =
         new KeyValue(

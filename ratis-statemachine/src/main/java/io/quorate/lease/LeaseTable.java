@@ -1,5 +1,6 @@
 package io.quorate.lease;
 
+import org.jspecify.annotations.Nullable;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.LeaseOperation;
@@ -140,10 +141,27 @@ public final class LeaseTable {
     return keys;
   }
 
-  /** Returns whether the lease is alive and the requester may attach keys to it. */
-  public boolean isUsable(long leaseId, Requester requester) {
+  /**
+   * Returns why the requester may not attach keys to a lease, or null if it may. Even an
+   * administrator may not attach a key to another user's lease, because that user could then delete
+   * the key without a permission, by revoking the lease or letting it expire.
+   */
+  public Result.@Nullable Rejected checkAttach(long leaseId, Requester requester) {
     Lease lease = Lease.read(batch, leaseId, requester);
-    return lease != null && lease.aliveAt(batch.timeMs());
+    if (lease == null || !lease.aliveAt(batch.timeMs())) {
+      return notFound(leaseId);
+    }
+    if (!lease.owner().isEmpty() && !lease.owner().equals(requester.user())) {
+      return new Result.Rejected(
+          Result.Reason.REFUSED,
+          "lease "
+              + leaseId
+              + " belongs to user "
+              + lease.owner()
+              + ", and only its owner can attach keys to it; grant a lease of your own",
+          0);
+    }
+    return null;
   }
 
   /**
@@ -182,7 +200,7 @@ public final class LeaseTable {
         lease.id(), lease.ttlMs(), lease.infoAt(batch.timeMs()).remainingMs(), keysDeleted, more);
   }
 
-  private static Result notFound(long leaseId) {
+  private static Result.Rejected notFound(long leaseId) {
     return new Result.Rejected(
         Result.Reason.NOT_FOUND, "lease " + leaseId + " does not exist or has ended", 0);
   }

@@ -79,8 +79,25 @@ class OwnershipTest extends EngineFixture {
     assertEquals(missing, attemptsOnLease(BOB));
     assertEquals(before, driver.engine.digest().root());
     assertTrue(attemptsOnLease(ALICE).stream().noneMatch(Result::isRejection));
-    run(ALICE, new LeaseOperation.Grant(ID, 60_000));
-    assertTrue(attemptsOnLease(ADMIN).stream().noneMatch(Result::isRejection));
+  }
+
+  @Test
+  void anAdministratorCanRenewAndRevokeAnotherUsersLeaseButNotAttachKeys() {
+    for (Requester user : List.of(ADMIN, Requester.NONE)) {
+      run(ALICE, new LeaseOperation.Grant(ID, 60_000));
+      var attach = new ProposedCommand(ID, 1, 0, Driver.put("key", ID)).by(user);
+      run(user, new SessionOperation.Open("client", ID));
+      Result refused = driver.entry(attach).getFirst().result();
+      assertEquals(Reason.REFUSED, Driver.reason(refused));
+      assertEquals(refused, driver.entry(attach).getFirst().result());
+      assertEquals(
+          List.of(false, true, true, false),
+          attemptsOnLease(user).stream().map(Result::isRejection).toList());
+    }
+    for (Requester owner : List.of(ADMIN, Requester.NONE)) {
+      run(owner, new LeaseOperation.Grant(ID, 60_000));
+      assertTrue(attemptsOnLease(ADMIN).stream().noneMatch(Result::isRejection));
+    }
   }
 
   @Test
@@ -98,8 +115,8 @@ class OwnershipTest extends EngineFixture {
     run(ALICE, new LeaseOperation.Grant(ID, 60_000));
     ProposedCommand attach = ProposedCommand.of(Driver.put("key", ID));
     assertEquals(
-        List.of(false, true, false),
-        driver.entry(attach.by(ALICE), attach.by(BOB), attach).stream()
+        List.of(false, true, true, false),
+        driver.entry(attach.by(ALICE), attach.by(BOB), attach, attach.by(ALICE)).stream()
             .map(applied -> applied.result().isRejection())
             .toList());
   }
