@@ -63,9 +63,12 @@ final class CommandApplier {
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
 
+  /** The session or lease that the current command was not allowed to use, if any. */
+  private String denied = "";
+
   CommandApplier(StateReader state) {
     changes = ChangeLog.open(state);
-    sessions = new SessionTable(changes::session);
+    sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
     auth = new AuthTable(state);
     settings = ClusterTable.settings(state);
@@ -125,7 +128,7 @@ final class CommandApplier {
     EntryContext(Batch batch) {
       this.batch = batch;
       this.kv = new KvTable(batch, headers, this);
-      this.leases = new LeaseTable(batch, this);
+      this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
     }
 
@@ -146,12 +149,13 @@ final class CommandApplier {
         ProposedCommand proposed = entry.commands().get(ordinal);
         boolean deferred =
             ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed.command());
+        denied = "";
         AppliedCommand applied =
             deferred
                 ? new AppliedCommand(Result.Rejected.DEFERRED, batch.index(), false)
                 : apply(proposed, ordinal);
         batch.budget().result(TransactionApplier.valueBytes(applied.result()));
-        results.add(applied);
+        results.add(denied.isEmpty() ? applied : applied.withDenied(denied));
       }
       changes.endEntry(batch, changeLimits());
       sessions.endEntry(batch);

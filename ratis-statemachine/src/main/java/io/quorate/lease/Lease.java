@@ -1,7 +1,6 @@
 package io.quorate.lease;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Requester;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
@@ -23,12 +22,6 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, Str
   static @Nullable Lease read(StateReader state, long id) {
     Bytes stored = state.get(ColumnFamily.LEASE, Keyspace.leaseHeader(id));
     return stored == null ? null : decode(id, stored);
-  }
-
-  /** Reads a lease, or returns null if it does not exist or the requester may not use it. */
-  static @Nullable Lease read(StateReader state, long id, Requester requester) {
-    Lease lease = read(state, id);
-    return lease != null && requester.mayUse(lease.owner) ? lease : null;
   }
 
   static Lease decode(long id, Bytes stored) {

@@ -19,7 +19,8 @@ public final class LeaseQuery {
   /** Returns a lease, or empty if it does not exist or the requester may not use it. */
   public static Optional<LeaseInfo> get(
       StateReader state, long leaseId, Requester requester, long timeMs) {
-    return Optional.ofNullable(Lease.read(state, leaseId, requester))
+    return Optional.ofNullable(Lease.read(state, leaseId))
+        .filter(lease -> requester.mayUse(lease.owner()))
         .map(lease -> lease.infoAt(timeMs));
   }
 

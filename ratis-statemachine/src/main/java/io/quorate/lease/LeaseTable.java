@@ -1,5 +1,6 @@
 package io.quorate.lease;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -19,8 +20,15 @@ import java.util.Objects;
 public final class LeaseTable {
   private final Batch batch;
   private final LeaseChangeListener effects;
+  private final Consumer<String> onDenied;
 
-  public LeaseTable(Batch batch, LeaseChangeListener effects) {
+  /**
+   * Creates the table for one log entry.
+   *
+   * @param onDenied receives the description of a lease that a requester may not use
+   */
+  public LeaseTable(Batch batch, LeaseChangeListener effects, Consumer<String> onDenied) {
+    this.onDenied = onDenied;
     this.batch = batch;
     this.effects = effects;
   }
@@ -45,7 +53,7 @@ public final class LeaseTable {
   }
 
   public Result keepAlive(LeaseOperation.KeepAlive keepAlive, Requester requester) {
-    Lease lease = Lease.read(batch, keepAlive.leaseId(), requester);
+    Lease lease = find(keepAlive.leaseId(), requester);
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
       return notFound(keepAlive.leaseId());
     }
@@ -53,7 +61,7 @@ public final class LeaseTable {
   }
 
   public Result revoke(LeaseOperation.Revoke revoke, Requester requester) {
-    Lease lease = Lease.read(batch, revoke.leaseId(), requester);
+    Lease lease = find(revoke.leaseId(), requester);
     if (lease == null || lease.ending()) {
       return notFound(revoke.leaseId());
     }
@@ -147,11 +155,12 @@ public final class LeaseTable {
    * the key without a permission, by revoking the lease or letting it expire.
    */
   public Result.@Nullable Rejected checkAttach(long leaseId, Requester requester) {
-    Lease lease = Lease.read(batch, leaseId, requester);
+    Lease lease = find(leaseId, requester);
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
       return notFound(leaseId);
     }
     if (!lease.owner().isEmpty() && !lease.owner().equals(requester.user())) {
+      onDenied.accept("lease " + leaseId);
       return new Result.Rejected(
           Result.Reason.REFUSED,
           "lease "
@@ -179,6 +188,16 @@ public final class LeaseTable {
         Objects.requireNonNull(Lease.read(batch, leaseId), "key is attached to a missing lease");
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key));
     write(lease.withKeys(lease.keys() - 1));
+  }
+
+  /** Reads a lease, or returns null if it does not exist or the requester may not use it. */
+  private @Nullable Lease find(long leaseId, Requester requester) {
+    Lease lease = Lease.read(batch, leaseId);
+    if (lease != null && !requester.mayUse(lease.owner())) {
+      onDenied.accept("lease " + leaseId);
+      return null;
+    }
+    return lease;
   }
 
   private Lease moveExpiry(Lease lease, long expiresMs) {

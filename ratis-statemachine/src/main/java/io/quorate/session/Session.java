@@ -1,7 +1,6 @@
 package io.quorate.session;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Requester;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -78,14 +77,6 @@ final class Session {
 
   boolean aliveAt(long timeMs) {
     return !header.ended() && header.expiresMs() > timeMs;
-  }
-
-  /**
-   * Returns whether the session is alive and the requester may use it. Callers must not reveal
-   * which of the two conditions failed.
-   */
-  boolean isUsableBy(Requester requester, long timeMs) {
-    return aliveAt(timeMs) && requester.mayUse(header.owner());
   }
 
   /**

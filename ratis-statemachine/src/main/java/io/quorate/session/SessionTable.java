@@ -1,5 +1,6 @@
 package io.quorate.session;
 
+import java.util.function.Consumer;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -44,6 +45,7 @@ public final class SessionTable {
   private static final int MAX_CACHED_RESULTS = 200_000;
 
   private final SessionChangeListener effects;
+  private final Consumer<String> onDenied;
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
 
@@ -61,8 +63,14 @@ public final class SessionTable {
   /** The sessions that have results from the current log entry that are not stored yet. */
   private final Set<Session> dirtySessions = new LinkedHashSet<>();
 
-  public SessionTable(SessionChangeListener effects) {
+  /**
+   * Creates a table with an empty cache.
+   *
+   * @param onDenied receives the description of a session that a requester may not use
+   */
+  public SessionTable(SessionChangeListener effects, Consumer<String> onDenied) {
     this.effects = effects;
+    this.onDenied = onDenied;
   }
 
   /**
@@ -81,7 +89,7 @@ public final class SessionTable {
   public Optional<AppliedCommand> precheck(
       ProposedCommand proposed, Batch batch, SessionLimits limits) {
     Session session = find(proposed.sessionId(), batch);
-    if (session == null || !session.isUsableBy(proposed.requester(), batch.timeMs())) {
+    if (session == null || !isUsable(session, proposed.requester(), batch)) {
       return Optional.of(rejected(batch, expired(proposed.sessionId())));
     }
     touch(session, batch, limits);
@@ -100,6 +108,21 @@ public final class SessionTable {
    */
   public void defer(ProposedCommand proposed, Batch batch) {
     storeAcknowledged(Objects.requireNonNull(find(proposed.sessionId(), batch)), batch);
+  }
+
+  /**
+   * Returns whether a session is alive and the requester may use it. The command's result must not
+   * reveal which of the two conditions failed.
+   */
+  private boolean isUsable(Session session, Requester requester, Batch batch) {
+    if (!session.aliveAt(batch.timeMs())) {
+      return false;
+    }
+    boolean allowed = requester.mayUse(session.header.owner());
+    if (!allowed) {
+      onDenied.accept("session " + session.id);
+    }
+    return allowed;
   }
 
   private static void storeAcknowledged(Session session, Batch batch) {
@@ -241,7 +264,7 @@ public final class SessionTable {
    */
   public Result close(SessionOperation.Close close, Requester requester, Batch batch) {
     Session session = find(close.sessionId(), batch);
-    if (session != null && session.isUsableBy(requester, batch.timeMs())) {
+    if (session != null && isUsable(session, requester, batch)) {
       endSession(session, "closed", batch);
       drop(session, Limits.KEYS_PER_CHUNK, batch);
     }
@@ -265,7 +288,7 @@ public final class SessionTable {
       return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
     }
     Session session = find(resolve.sessionId(), batch);
-    if (session == null || !session.isUsableBy(resolveCommand.requester(), batch.timeMs())) {
+    if (session == null || !isUsable(session, resolveCommand.requester(), batch)) {
       return expired(resolve.sessionId());
     }
     if (resolve.sequence() <= session.acknowledged) {

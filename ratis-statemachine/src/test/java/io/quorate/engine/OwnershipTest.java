@@ -143,6 +143,23 @@ class OwnershipTest extends EngineFixture {
   }
 
   @Test
+  void reportsAttemptsOnAnotherUsersSessionOrLeaseForTheAuditLog() {
+    var renew = ProposedCommand.of(new LeaseOperation.KeepAlive(ID));
+    var close = ProposedCommand.of(new SessionOperation.Close(ID));
+    assertEquals("", write(BOB, 1).denied());
+    assertEquals("", driver.entry(renew.by(BOB)).getFirst().denied());
+    run(ALICE, new SessionOperation.Open("client", ID));
+    run(ALICE, new LeaseOperation.Grant(ID, 60_000));
+
+    assertEquals("session 7", write(BOB, 1).denied());
+    assertEquals(
+        List.of("lease 7", "", "session 7", ""),
+        driver.entry(renew.by(BOB), renew.by(ALICE), close.by(BOB), close.by(ALICE)).stream()
+            .map(AppliedCommand::denied)
+            .toList());
+  }
+
+  @Test
   void onlyEntryVersion8NamesTheUser() {
     var commands = List.of(ProposedCommand.of(PUT).by(ALICE));
     var entry = new Entry(1, 1, commands);

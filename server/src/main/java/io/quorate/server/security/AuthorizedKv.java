@@ -49,7 +49,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
       new Kind<>(PermissionCheck::read, read -> action(read.getKindCase()));
   private static final Kind<ScanRequest> SCAN = new Kind<>(PermissionCheck::scan, _ -> "scan");
 
-  private static String action(Enum<?> kind) {
+  static String action(Enum<?> kind) {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
@@ -108,10 +108,30 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
                 // The read path has filtered the leases for the caller's earlier identity.
                 return read(request, access(access.context));
               }
+              if (reply.hasLease() && !reply.getLease().getFound()) {
+                return auditHiddenLease(request, access).thenApply(_ -> reply);
+              }
               return reply.hasCollections()
                   ? visibleCollections(request, reply, now.permissions(), access)
                   : CompletableFuture.completedFuture(reply);
             });
+  }
+
+  /**
+   * Audits the read of a lease that appeared to be missing, if it exists but belongs to another
+   * user. The result never fails, because the audit must not change the caller's reply.
+   */
+  private CompletableFuture<?> auditHiddenLease(ReadRequest request, Access access) {
+    return api.reads()
+        .read(request, new RequestContext(access.context.deadline(), Caller.SELF))
+        .thenAccept(
+            unfiltered -> {
+              if (unfiltered.getLease().getFound()) {
+                String lease = "lease " + request.getLeaseGet().getLeaseId();
+                authorizer.deniedAsNonOwner(access.context.caller(), request.getKindCase(), lease);
+              }
+            })
+        .exceptionally(_ -> null);
   }
 
   /**

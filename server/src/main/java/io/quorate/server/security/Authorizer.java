@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.WhoAmIReply;
@@ -227,6 +228,20 @@ public final class Authorizer {
       audit.denied(caller, action, error.error());
     }
     return error;
+  }
+
+  /**
+   * Counts and audits an attempt to use a session or lease that does not belong to the caller.
+   *
+   * @param kind the kind of the read or write
+   * @param resource the session or lease, such as {@code "lease 7"}
+   */
+  public void deniedAsNonOwner(Caller caller, Enum<?> kind, String resource) {
+    String reason = resource + " does not belong to the caller";
+    denied(
+        caller,
+        AuthorizedKv.action(kind),
+        RequestException.of(ErrorCode.PERMISSION_DENIED, Outcome.NOT_APPLIED, reason));
   }
 
   /** Counts and audits a refused node-to-node call. */

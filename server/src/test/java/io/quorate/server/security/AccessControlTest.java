@@ -303,6 +303,17 @@ class AccessControlTest {
     assertFalse(read(other, "lease_list {}").toString().contains(lease));
     assertTrue(read(owner, "lease_get { lease_id: " + lease + " }").getLease().getFound());
     assertTrue(owner.call(method, resolve).text().contains(CANARY));
+
+    // The denials of other tests may have used up the audit log's rate limit.
+    String message = "message=%s %s does not belong to the caller";
+    soon()
+        .until(
+            () -> {
+              other.call(method, resolve);
+              read(other, "lease_get { lease_id: " + lease + " }");
+              return !audited(cluster.leader(), message.formatted("session", session)).isEmpty()
+                  && !audited(cluster.follower(), message.formatted("lease", lease)).isEmpty();
+            });
   }
 
   @Test

@@ -112,7 +112,8 @@ final class RequestPipeline {
         new WriteValidator(core.config.limits().valueBytes()),
         new WriteReplyBuilder(replicator.groupId(), core.node.profile().name()),
         core.versions::negotiated,
-        this::writeRejection);
+        this::writeRejection,
+        core.node.authorizer());
   }
 
   KvApi api() {

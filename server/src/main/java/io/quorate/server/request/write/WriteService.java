@@ -1,5 +1,6 @@
 package io.quorate.server.request.write;
 
+import io.quorate.server.security.Authorizer;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.ProposedCommand;
@@ -45,6 +46,7 @@ public final class WriteService implements WriteApi {
   private final WriteReplyBuilder replies;
   private final Supplier<CompletableFuture<Void>> memberVersionsKnown;
   private final Supplier<Optional<WriteRejection>> rejection;
+  private final Authorizer authorizer;
 
   /**
    * Creates a service that never rejects writes because of the cluster's condition, such as full
@@ -66,7 +68,8 @@ public final class WriteService implements WriteApi {
         validator,
         replies,
         memberVersionsKnown,
-        Optional::empty);
+        Optional::empty,
+        Authorizer.DISABLED);
   }
 
   /**
@@ -78,6 +81,7 @@ public final class WriteService implements WriteApi {
    *     older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
    *     per batch of writes
+   * @param authorizer audits attempts to use another user's session or lease
    */
   public WriteService(
       Consensus consensus,
@@ -87,7 +91,9 @@ public final class WriteService implements WriteApi {
       WriteValidator validator,
       WriteReplyBuilder replies,
       Supplier<CompletableFuture<Void>> memberVersionsKnown,
-      Supplier<Optional<WriteRejection>> rejection) {
+      Supplier<Optional<WriteRejection>> rejection,
+      Authorizer authorizer) {
+    this.authorizer = authorizer;
     this.rejection = rejection;
     this.consensus = consensus;
     this.proposer = proposer;
@@ -132,7 +138,16 @@ public final class WriteService implements WriteApi {
         } else {
           batch.add(item);
         }
-        replies.add(item.future.thenCompose(proposal -> awaitReply(proposal, concern, deadline)));
+        replies.add(
+            item.future.thenCompose(
+                proposal -> {
+                  String denied = proposal.applied().denied();
+                  if (!denied.isEmpty()) {
+                    authorizer.deniedAsNonOwner(
+                        call.caller(), write.getOperation().getKindCase(), denied);
+                  }
+                  return awaitReply(proposal, concern, deadline);
+                }));
       } catch (RuntimeException failure) {
         replies.add(CompletableFuture.failedFuture(failure));
       }
