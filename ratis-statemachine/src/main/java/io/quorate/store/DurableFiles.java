@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import java.nio.file.attribute.FileAttribute;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -88,14 +89,19 @@ public final class DurableFiles {
     rename(from, target);
   }
 
-  /** Creates the directory and its missing parents. */
-  public static void createDirectories(Path directory) throws IOException {
+  /**
+   * Creates the directory and its missing parents.
+   *
+   * @param attributes the attributes of the directory, if it is created; the parents get none
+   */
+  public static void createDirectories(Path directory, FileAttribute<?>... attributes)
+      throws IOException {
     if (Files.isDirectory(directory)) {
       return;
     }
     Path parent = parent(directory);
     createDirectories(parent);
-    Files.createDirectories(directory);
+    Files.createDirectories(directory, attributes);
     sync(parent);
   }
 

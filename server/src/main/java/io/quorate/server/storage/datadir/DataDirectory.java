@@ -96,7 +96,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    */
   public static DataDirectory open(Path root, String cluster, String name) {
     try {
-      DurableFiles.createDirectories(root);
+      PrivateDirectory.create(root);
+      PrivateDirectory.warning(root).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         if (Files.getFileStore(root).getUsableSpace() < MIN_STARTUP_BYTES) {

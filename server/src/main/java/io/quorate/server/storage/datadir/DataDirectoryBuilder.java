@@ -37,7 +37,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
    */
   public static DataDirectoryBuilder create(Path root, String cluster, String name)
       throws IOException {
-    DurableFiles.createDirectories(root);
+    PrivateDirectory.create(root);
     // Check before locking too, so that no lock file is created in a directory that holds other
     // data.
     requireEmpty(root);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.attribute.PosixFilePermissions;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.api.StartupException;
@@ -483,6 +484,23 @@ class DataDirectoryTest {
     // An older Quorate release rejects unknown fields, so rewriting node.json must not add any.
     var mapper = new ObjectMapper();
     assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
+  }
+
+  @Test
+  void aNewDirectoryIsPrivateAndAnExistingOneKeepsItsPermissions() throws IOException {
+    Path data = temp.resolve("data");
+    Path restored = temp.resolve("parent/restored");
+    open().close();
+    DataDirectoryBuilder.create(restored, "c", "n1").close();
+    for (Path created : List.of(data, restored)) {
+      assertEquals(
+          PosixFilePermissions.fromString("rwx------"), Files.getPosixFilePermissions(created));
+      assertEquals(Optional.empty(), PrivateDirectory.warning(created));
+    }
+
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-x---"));
+    open().close();
+    assertTrue(PrivateDirectory.warning(data).orElseThrow().contains("rwxr-x---"));
   }
 
   @Test
