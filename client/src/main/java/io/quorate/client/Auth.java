@@ -10,8 +10,8 @@ import java.util.List;
  * <p>Instances are immutable and thread-safe, and their methods block. A change returns once a
  * majority has stored it, and each node enforces it as soon as that node has applied it. A change
  * is retried only if the previous attempt had no effect; after an {@link Outcome#UNKNOWN} outcome,
- * check {@link #policy} before retrying. While access control is enabled, a change that would
- * remove the last administrator is rejected.
+ * check {@link #policy} before retrying. A change is rejected if it would remove the last
+ * administrator or the caller's own admin permission.
  *
  * <pre>{@code
  * Auth auth = client.admin().auth();

@@ -1,5 +1,6 @@
 package io.quorate.auth;
 
+import io.quorate.command.Requester;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -69,7 +70,7 @@ public final class AuthTable {
   }
 
   /** Applies a change completely, or rejects it without any effect. */
-  public Result change(Command.ChangeAuth command, Batch batch) {
+  public Result change(Command.ChangeAuth command, Requester requester, Batch batch) {
     // Even a rejected change may examine the whole policy.
     batch.budget().read(policy.getSerializedSize());
     AuthPolicy next;
@@ -77,6 +78,15 @@ public final class AuthTable {
       next = new AuthPolicyEditor(policy).apply(command.change(), batch.wallMs());
     } catch (AuthPolicyEditor.Rejection e) {
       return e.toResult();
+    }
+    // The cluster does not know which certificates exist, so the requester is the only
+    // administrator who is known to have working credentials.
+    if (isAdministrator(policy, requester.user()) && !isAdministrator(next, requester.user())) {
+      return new Result.Rejected(
+          Result.Reason.REFUSED,
+          "this change would remove your own admin permission; make it as another administrator,"
+              + " which verifies that one can still authenticate",
+          0);
     }
     if (!next.equals(policy)) {
       batch.put(ColumnFamily.LEASE, Keyspace.AUTH_POLICY_KEY, Bytes.wrap(next.toByteArray()));

@@ -59,7 +59,8 @@ public record ProposedCommand(
             || command instanceof SessionOperation.Open
             || command instanceof LeaseOperation.Grant
             || (command instanceof KvOperation.Put put && put.leaseId() != 0)
-            || command instanceof KvOperation.Transaction;
+            || command instanceof KvOperation.Transaction
+            || command instanceof Command.ChangeAuth;
     return affectsResult
         ? new ProposedCommand(sessionId, sequence, acknowledged, command, wire, user)
         : this;

@@ -271,7 +271,7 @@ final class CommandApplier {
             done(() -> settings = ClusterTable.configure(change, settings, batch));
         case Command.SetReplicas(ReplicaSet next) ->
             done(() -> replicas = ClusterTable.setReplicas(next, batch));
-        case Command.ChangeAuth change -> auth.change(change, batch);
+        case Command.ChangeAuth change -> auth.change(change, requester, batch);
         case Command.Noop() -> new Result.Done();
       };
     }

@@ -161,6 +161,15 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void anAdministratorCanOnlyBeRemovedByAnotherOne() {
+    local(ExitCode.OK, "user create deputy --role admin");
+    for (var line : new String[] {"user delete admin", "user revoke admin admin"}) {
+      assertTrue(local(ExitCode.REFUSED, line).err().contains("your own admin permission"));
+    }
+    local(ExitCode.OK, "user delete deputy");
+  }
+
+  @Test
   void rejectsInvalidOptionsWithoutRepeatingSecrets() {
     var secret = BearerToken.generate().secretText();
     for (var option : new String[] {"--token-file ", "--token "}) {

@@ -91,7 +91,7 @@ public final class AuthAdmin implements AuthApi {
     long index =
         forwarder.onLeader(
             call,
-            () -> propose(command, call.deadline()),
+            () -> propose(command, call.caller().principal(), call.deadline()),
             address ->
                 remote
                     .change(address, command.change(), call)
@@ -99,10 +99,10 @@ public final class AuthAdmin implements AuthApi {
     return awaitApplied(index, call);
   }
 
-  private long propose(Command.ChangeAuth command, Deadline deadline) {
+  private long propose(Command.ChangeAuth command, Principal caller, Deadline deadline) {
     // The proposal fails at the deadline with a precise outcome, so wait a little longer for it.
     return BlockingWaits.result(
-        writes.changeAuth(command, deadline),
+        writes.changeAuth(command, caller, deadline),
         Deadline.after(deadline.remaining().plusSeconds(1)),
         Outcome.UNKNOWN,
         "the policy change");

@@ -161,14 +161,15 @@ public final class WriteService implements WriteApi {
    * majority of the members has stored it, whatever the replication mode. The change is accepted
    * even if the disks are full, so that a token can always be revoked.
    */
-  public CompletableFuture<Long> changeAuth(Command.ChangeAuth command, Deadline deadline) {
+  public CompletableFuture<Long> changeAuth(Command.ChangeAuth command, Principal caller, Deadline deadline) {
     WriteRejection blocked = rejection.get().filter(reason -> !reason.growthOnly()).orElse(null);
     if (blocked != null) {
       return CompletableFuture.failedFuture(
           RequestException.of(blocked.code(), Outcome.NOT_APPLIED, blocked.reason()));
     }
-    int bytes = command.change().getSerializedSize() + 16;
-    var item = new Proposer.Item(ProposedCommand.of(command), bytes, deadline, AsyncCalls.REPLIES);
+    int bytes = command.change().getSerializedSize() + 16 + caller.user().length();
+    ProposedCommand proposed = ProposedCommand.of(command).by(Requester.of(caller.user(), false));
+    var item = new Proposer.Item(proposed, bytes, deadline, AsyncCalls.REPLIES);
     NodeThreads.watch(memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
     return item.future.thenCompose(
         proposal -> {
