@@ -10,7 +10,6 @@ import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** Groups the {@code quorate role} subcommands. */
 @Command(
@@ -29,14 +28,11 @@ public final class RoleCommand extends CommandGroup {
       name = "create",
       description = "Creates a role without permissions.",
       footer = {"", "Example:", "  quorate role create app"})
-  static final class RoleCreateCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-    private String role = "";
-
+  static final class RoleCreateCommand extends RoleChangeCommand {
     @Override
     Result change(Auth auth) {
       auth.createRole(role, List.of());
-      return new Result("Created role " + role + ".", Json.fields().add("role", role));
+      return new Result("Created role " + role + ".", subject());
     }
   }
 
@@ -44,15 +40,12 @@ public final class RoleCommand extends CommandGroup {
       name = "delete",
       description = "Deletes a role and removes it from all users.",
       footer = {"", "Example:", "  quorate role delete app"})
-  static final class RoleDeleteCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-    private String role = "";
-
+  static final class RoleDeleteCommand extends RoleChangeCommand {
     @Override
     Result change(Auth auth) {
       auth.deleteRole(role);
       return new Result(
-          "Deleted role " + role + ".", Json.fields().add("role", role).add("deleted", true));
+          "Deleted role " + role + ".", subject().add("deleted", true));
     }
   }
 
@@ -101,11 +94,11 @@ public final class RoleCommand extends CommandGroup {
       })
   static final class RoleGrantCommand extends RoleGrantsCommand {
     @Override
-    Result change(Auth auth, String role, List<Grant> grants) {
+    Result change(Auth auth, List<Grant> grants) {
       auth.addGrants(role, grants);
       return new Result(
           "Granted to role %s: %s.".formatted(role, GrantFormat.text(grants)),
-          Json.fields().add("role", role).add("granted", GrantFormat.json(grants)));
+          subject().add("granted", GrantFormat.json(grants)));
     }
   }
 
@@ -116,11 +109,11 @@ public final class RoleCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate role revoke app write --prefix app/"})
   static final class RoleRevokeCommand extends RoleGrantsCommand {
     @Override
-    Result change(Auth auth, String role, List<Grant> grants) {
+    Result change(Auth auth, List<Grant> grants) {
       auth.removeGrants(role, grants);
       return new Result(
           "Revoked from role %s: %s.".formatted(role, GrantFormat.text(grants)),
-          Json.fields().add("role", role).add("revoked", GrantFormat.json(grants)));
+          subject().add("revoked", GrantFormat.json(grants)));
     }
   }
 }

@@ -12,10 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The base class of {@code role grant} and {@code role revoke}, which take the same arguments. */
-abstract class RoleGrantsCommand extends AuthChangeCommand {
-  @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
-  private String role = "";
-
+abstract class RoleGrantsCommand extends RoleChangeCommand {
   @Parameters(
       index = "1",
       paramLabel = "PERMISSIONS",
@@ -49,7 +46,7 @@ abstract class RoleGrantsCommand extends AuthChangeCommand {
               + " everything.")
   private boolean cluster;
 
-  abstract Result change(Auth auth, String role, List<Grant> grants);
+  abstract Result change(Auth auth, List<Grant> grants);
 
   @Override
   Result change(Auth auth) {
@@ -65,7 +62,7 @@ abstract class RoleGrantsCommand extends AuthChangeCommand {
       if (cluster) grants.add(Grant.cluster(permission));
     }
     if (grants.isEmpty()) throw usage("specify --prefix, --all-keys, --collection or --cluster");
-    return change(auth, role, grants.stream().distinct().toList());
+    return change(auth, grants.stream().distinct().toList());
   }
 
   private Permission permission(String name) {

@@ -38,10 +38,7 @@ public final class UserCommand extends CommandGroup {
             + " common name is the name of the user (`quorate certs create --client`)."
       },
       footer = {"", "Example:", "  quorate user create orders --role app"})
-  static final class UserCreateCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-    private String user = "";
-
+  static final class UserCreateCommand extends UserChangeCommand {
     @Option(
         names = "--role",
         split = ",",
@@ -53,7 +50,7 @@ public final class UserCommand extends CommandGroup {
     Result change(Auth auth) {
       auth.createUser(user, roles);
       return new Result(
-          "Created user " + user + ".", Json.fields().add("user", user).add("roles", roles));
+          "Created user " + user + ".", subject().add("roles", roles));
     }
   }
 
@@ -61,15 +58,12 @@ public final class UserCommand extends CommandGroup {
       name = "delete",
       description = "Deletes a user and revokes the user's tokens.",
       footer = {"", "Example:", "  quorate user delete orders"})
-  static final class UserDeleteCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-    private String user = "";
-
+  static final class UserDeleteCommand extends UserChangeCommand {
     @Override
     Result change(Auth auth) {
       auth.deleteUser(user);
       return new Result(
-          "Deleted user " + user + ".", Json.fields().add("user", user).add("deleted", true));
+          "Deleted user " + user + ".", subject().add("deleted", true));
     }
   }
 
@@ -103,23 +97,23 @@ public final class UserCommand extends CommandGroup {
     }
   }
 
+  /** The base class of {@code user grant} and {@code user revoke}, which take the same arguments. */
+  abstract static class UserRoleCommand extends UserChangeCommand {
+    @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
+    String role = "";
+  }
+
   @Command(
       name = "grant",
       description = "Gives a role to a user.",
       footer = {"", "Example:", "  quorate user grant orders app"})
-  static final class UserGrantCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-    private String user = "";
-
-    @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
-    private String role = "";
-
+  static final class UserGrantCommand extends UserRoleCommand {
     @Override
     Result change(Auth auth) {
       auth.grantRole(user, role);
       return new Result(
           "Granted role %s to user %s.".formatted(role, user),
-          Json.fields().add("user", user).add("granted", role));
+          subject().add("granted", role));
     }
   }
 
@@ -127,19 +121,13 @@ public final class UserCommand extends CommandGroup {
       name = "revoke",
       description = "Removes a role from a user.",
       footer = {"", "Example:", "  quorate user revoke orders app"})
-  static final class UserRevokeCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-    private String user = "";
-
-    @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
-    private String role = "";
-
+  static final class UserRevokeCommand extends UserRoleCommand {
     @Override
     Result change(Auth auth) {
       auth.revokeRole(user, role);
       return new Result(
           "Revoked role %s from user %s.".formatted(role, user),
-          Json.fields().add("user", user).add("revoked", role));
+          subject().add("revoked", role));
     }
   }
 
@@ -154,10 +142,7 @@ public final class UserCommand extends CommandGroup {
         "Example:",
         "  quorate user limit orders --requests-per-second 500 --max-streams 100"
       })
-  static final class UserLimitCommand extends AuthChangeCommand {
-    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
-    private String user = "";
-
+  static final class UserLimitCommand extends UserChangeCommand {
     @Option(
         names = "--requests-per-second",
         paramLabel = "N",
