@@ -1,5 +1,6 @@
 package io.quorate.cli.security;
 
+import io.quorate.client.AuthUser;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
@@ -43,9 +44,18 @@ public final class RoleCommand extends CommandGroup {
   static final class RoleDeleteCommand extends RoleChangeCommand {
     @Override
     Result change(Auth auth) {
+      var users =
+          auth.policy().users().stream()
+              .filter(user -> user.roles().contains(role))
+              .map(AuthUser::name)
+              .toList();
       auth.deleteRole(role);
+      var effect =
+          users.isEmpty()
+              ? "No user had it."
+              : "It was removed from these users: " + String.join(", ", users) + ".";
       return new Result(
-          "Deleted role " + role + ".", subject().add("deleted", true));
+          "Deleted role " + role + ". " + effect, subject().add("deleted", true).add("users", users));
     }
   }
 

@@ -50,20 +50,25 @@ public final class UserCommand extends CommandGroup {
     Result change(Auth auth) {
       auth.createUser(user, roles);
       return new Result(
-          "Created user " + user + ".", subject().add("roles", roles));
+          "Created user %1$s. Any valid certificate with the common name %1$s authenticates as this user, even one that was issued to a deleted user."
+              .formatted(user), subject().add("roles", roles));
     }
   }
 
   @Command(
       name = "delete",
-      description = "Deletes a user and revokes the user's tokens.",
+      description = {
+        "Deletes a user and revokes the user's tokens.",
+        "The user's certificates are rejected only as long as no user has that name."
+      },
       footer = {"", "Example:", "  quorate user delete orders"})
   static final class UserDeleteCommand extends UserChangeCommand {
     @Override
     Result change(Auth auth) {
       auth.deleteUser(user);
       return new Result(
-          "Deleted user " + user + ".", subject().add("deleted", true));
+          "Deleted user %s. Its certificates would work again if you created a user with the same name before they expire."
+              .formatted(user), subject().add("deleted", true));
     }
   }
 

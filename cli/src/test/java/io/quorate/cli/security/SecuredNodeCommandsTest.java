@@ -170,6 +170,15 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void deletionsExplainTheirConsequences() {
+    local(ExitCode.OK, "role create temporary");
+    var created = local(ExitCode.OK, "user create intern --role temporary");
+    assertTrue(created.out().contains("deleted user"), created::toString);
+    assertTrue(local(ExitCode.OK, "role delete temporary").out().contains("users: intern."));
+    assertTrue(local(ExitCode.OK, "user delete intern").out().contains("would work again"));
+  }
+
+  @Test
   void rejectsInvalidOptionsWithoutRepeatingSecrets() {
     var secret = BearerToken.generate().secretText();
     for (var option : new String[] {"--token-file ", "--token "}) {

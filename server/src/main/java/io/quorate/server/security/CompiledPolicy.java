@@ -121,7 +121,8 @@ final class CompiledPolicy {
     return reject(
         "the client certificate names user \""
             + name
-            + "\", which does not exist; create it with `quorate user create`");
+            + "\", which does not exist or has been deleted; creating that user would make all"
+            + " certificates with this name valid, including those of a deleted user");
   }
 
   private Identity unlessExpired(Token token) {
