@@ -105,6 +105,7 @@ public final class RoleCommand extends CommandGroup {
   static final class RoleGrantCommand extends RoleGrantsCommand {
     @Override
     Result change(Auth auth, List<Grant> grants) {
+      rejectWildcards();
       auth.addGrants(role, grants);
       return new Result(
           "Granted to role %s: %s.".formatted(role, GrantFormat.text(grants)),

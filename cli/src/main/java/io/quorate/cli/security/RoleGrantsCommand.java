@@ -65,6 +65,22 @@ abstract class RoleGrantsCommand extends RoleChangeCommand {
     return change(auth, grants.stream().distinct().toList());
   }
 
+  /** Rejects a prefix that looks like a pattern, because it would not match the intended keys. */
+  final void rejectWildcards() {
+    for (var prefix : prefixes) {
+      int wildcard = prefix.indexOf('*');
+      if (wildcard >= 0) {
+        throw usage(
+            "* is not a wildcard in --prefix '%s'; use %s, or --key-hex if the keys contain a literal *"
+                .formatted(
+                    prefix,
+                    wildcard == 0
+                        ? "--all-keys"
+                        : "--prefix '" + prefix.substring(0, wildcard) + "'"));
+      }
+    }
+  }
+
   private Permission permission(String name) {
     try {
       return Permission.valueOf(name.toUpperCase(Locale.ROOT));

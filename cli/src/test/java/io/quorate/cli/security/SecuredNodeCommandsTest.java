@@ -179,6 +179,15 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void aPrefixIsNotAPattern() {
+    local(ExitCode.OK, "role create stars");
+    var rejected = local(ExitCode.USAGE, "role grant stars read --prefix a/*");
+    assertTrue(rejected.err().contains("use --prefix 'a/'"), rejected::toString);
+    local(ExitCode.OK, "role grant stars read --key-hex --prefix 612f2a");
+    local(ExitCode.OK, "role revoke stars read --prefix a/*");
+  }
+
+  @Test
   void rejectsInvalidOptionsWithoutRepeatingSecrets() {
     var secret = BearerToken.generate().secretText();
     for (var option : new String[] {"--token-file ", "--token "}) {
