@@ -105,7 +105,14 @@ public final class AuditLog {
     String token = principal.tokenId();
     switch (caller.credentials()) {
       case Credentials.Token presented -> token = presented.id();
-      case Credentials.ClientCertificate(String name) -> user = name;
+      case Credentials.ClientCertificate(String name) -> {
+        // A name that no user can have, such as "node:n1", must not look like an identity.
+        if (CompiledPolicy.USER_NAME.matcher(name).matches()) {
+          user = name;
+        } else {
+          putIfPresent(record, "common_name", name);
+        }
+      }
       case Credentials.NodeCertificate peer ->
           user = Identity.ofNode(peer.name()).principal().name();
       default -> {}

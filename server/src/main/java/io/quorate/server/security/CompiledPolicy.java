@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 
 /** One version of the policy, indexed so that authentication is a hash lookup. Immutable. */
 final class CompiledPolicy {
-  private static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");
+  static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9._@-]{1,64}");
   private static final String UNKNOWN_TOKEN = "the token is not valid or has been revoked";
 
   @SuppressWarnings("ArrayRecordComponent") // Tokens are never compared with equals().

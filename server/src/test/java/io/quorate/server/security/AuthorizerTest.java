@@ -192,6 +192,13 @@ class AuthorizerTest {
   }
 
   @Test
+  void aClientCertificateIsNeverAuditedAsANode() {
+    rejection(caller(new Credentials.ClientCertificate("node:n1")));
+    assertTrue(records.getLast().contains("\"common_name\":\"node:n1\""), records.getLast());
+    assertFalse(records.getLast().contains("\"user\":"), records.getLast());
+  }
+
+  @Test
   void rotatesTheAuditFile(@TempDir Path directory) throws Exception {
     try (var file = new AuditFile(new NodeConfig.Audit(directory.resolve("audit.log"), 1), "n1")) {
       for (int i = 0; i < 7; i++) {
