@@ -153,7 +153,8 @@ final class AuthPolicyEditor {
       if (!grants.remove(grant)) {
         throw new Rejection(
             Reason.NOT_FOUND,
-            describe("role", role.getName()) + " does not have the grant " + describe(grant));
+            describe("role", role.getName()) + " does not have the grant " + describe(grant)
+                + "; revoke each grant exactly as `quorate role list` shows it");
       }
     }
     roles.put(role.getName(), role.toBuilder().clearGrants().addAllGrants(grants).build());
@@ -237,7 +238,9 @@ final class AuthPolicyEditor {
     String resource =
         switch (grant.getResourceCase()) {
           case KEY_PREFIX ->
-              describe("key prefix", KeyValueCodec.bytes(grant.getKeyPrefix()).toString());
+              grant.getKeyPrefix().isEmpty()
+                  ? "all keys"
+                  : describe("key prefix", KeyValueCodec.bytes(grant.getKeyPrefix()).toString());
           case COLLECTION -> describe("collection", grant.getCollection());
           case CLUSTER, RESOURCE_NOT_SET -> "the cluster";
         };

@@ -133,6 +133,8 @@ class AuthPolicyTest extends EngineFixture {
         Reason.NOT_FOUND,
         "read on key prefix \"x\"",
         change().setRemoveGrants(role("app", READ_APP, prefix("x"))));
+    assertRejected(
+        Reason.NOT_FOUND, "read on all keys;", change().setRemoveGrants(role("app", prefix(""))));
     assertRejected(Reason.NOT_FOUND, "token", change().setRevokeToken("f".repeat(16)));
     assertRejected(
         Reason.INVALID, "in the past", change().setCreateToken(TOKEN.toBuilder().setExpiresMs(1)));

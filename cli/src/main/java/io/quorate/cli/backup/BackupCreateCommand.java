@@ -1,5 +1,6 @@
 package io.quorate.cli.backup;
 
+import io.quorate.client.PermissionDeniedException;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
@@ -62,7 +63,7 @@ final class BackupCreateCommand extends ClientCommand {
   protected int run(QuorateClient client) throws Exception {
     if (maxRate < 0) throw usage("--max-rate must not be negative; found " + maxRate);
     var startedAt = System.nanoTime();
-    var status = client.admin().status();
+    var status = status(client);
     try (var progress = new BackupProgressPrinter(terminal());
         var source = new BackupSnapshotDownloader(((ClientImpl) client)::openChannel)) {
       var backups = repository.open(progress);
@@ -84,6 +85,19 @@ final class BackupCreateCommand extends ClientCommand {
       progress.clear();
       report(result, Duration.ofNanos(System.nanoTime() - startedAt));
       return ExitCode.OK;
+    }
+  }
+
+  /** Reads the status. A denial names the permission for the backup, not for this first step. */
+  private static ClusterStatus status(QuorateClient client) {
+    try {
+      return client.admin().status();
+    } catch (PermissionDeniedException e) {
+      throw CommandFailure.of(
+          ExitCode.FAILED,
+          e.code().name(),
+          "user %s does not have the admin permission on the cluster, which backups require"
+              .formatted(client.admin().auth().whoAmI().name()));
     }
   }
 

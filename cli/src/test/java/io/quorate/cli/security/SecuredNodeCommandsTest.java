@@ -188,6 +188,16 @@ class SecuredNodeCommandsTest {
   }
 
   @Test
+  void aDeniedBackupNamesTheAdminPermission() {
+    var file = directory.resolve("guest.token");
+    local(ExitCode.OK, "user create guest");
+    local(ExitCode.OK, "token create guest --ttl 1h --file " + file);
+    var backup = "backup create %s --token-file %s".formatted(directory.resolve("backups"), file);
+    var denied = local(ExitCode.FAILED, backup);
+    assertTrue(denied.err().contains("guest does not have the admin permission"), denied::toString);
+  }
+
+  @Test
   void rejectsInvalidOptionsWithoutRepeatingSecrets() {
     var secret = BearerToken.generate().secretText();
     for (var option : new String[] {"--token-file ", "--token "}) {

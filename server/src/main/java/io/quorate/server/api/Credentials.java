@@ -42,7 +42,7 @@ public sealed interface Credentials {
   /**
    * A client certificate that was verified during the handshake.
    *
-   * @param user the certificate's common name
+   * @param user the certificate's common name; empty unless it has exactly one
    */
   record ClientCertificate(String user) implements Credentials {}
 

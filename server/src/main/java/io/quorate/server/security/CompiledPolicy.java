@@ -79,6 +79,8 @@ final class CompiledPolicy {
   Identity authenticate(Credentials credentials) {
     return switch (credentials) {
       case Credentials.Anonymous _ -> anonymous();
+      case Credentials.Token presented when presented.id().isEmpty() ->
+          reject("the Authorization header is malformed; expected \"Bearer qt_ID_SECRET\"");
       case Credentials.Token presented -> {
         Token token = tokens.get(presented.id());
         yield token != null && MessageDigest.isEqual(token.hash, presented.hash().toByteArray())
@@ -113,6 +115,11 @@ final class CompiledPolicy {
     Identity user = users.get(name);
     if (user != null) {
       return user;
+    }
+    if (name.isEmpty()) {
+      return reject(
+          "the client certificate does not name a user; its subject must have exactly one common"
+              + " name (CN)");
     }
     if (!enforced && USER_NAME.matcher(name).matches()) {
       // The caller keeps its sessions and leases if the user is created later.

@@ -243,10 +243,9 @@ public final class NodeCertificates {
     if (isNode) {
       return new Credentials.NodeCertificate(nameOf(leaf), leaf);
     }
-    return Certificates.commonName(leaf)
-        .filter(_ -> fromClientCa)
-        .<Credentials>map(Credentials.ClientCertificate::new)
-        .orElse(Credentials.ANONYMOUS);
+    return fromClientCa
+        ? new Credentials.ClientCertificate(Certificates.commonName(leaf).orElse(""))
+        : Credentials.ANONYMOUS;
   }
 
   private static boolean hasSameOrganization(X509Certificate a, X509Certificate b) {

@@ -229,7 +229,7 @@ public final class TransportSecurity {
             ErrorCode.PERMISSION_DENIED,
             Outcome.NOT_APPLIED,
             "this call requires a node certificate, but the certificate of %s is a client certificate. A node certificate comes from the peer CA, names a host, allows serverAuth, and has the same O and OU as the other nodes' certificates"
-                .formatted(user))
+                .formatted(user.isEmpty() ? "the caller" : user))
         : RequestException.of(
             ErrorCode.UNAUTHENTICATED,
             Outcome.NOT_APPLIED,

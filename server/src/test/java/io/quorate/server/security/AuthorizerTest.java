@@ -199,6 +199,14 @@ class AuthorizerTest {
   }
 
   @Test
+  void explainsMalformedCredentials() {
+    String header = rejection(caller(Credentials.of(Credentials.ANONYMOUS, TOKEN.secretText())));
+    assertTrue(header.contains("Bearer") && !header.contains(TOKEN.secretText()), header);
+    String certificate = rejection(caller(new Credentials.ClientCertificate("")));
+    assertTrue(certificate.contains("exactly one common name"), certificate);
+  }
+
+  @Test
   void rotatesTheAuditFile(@TempDir Path directory) throws Exception {
     try (var file = new AuditFile(new NodeConfig.Audit(directory.resolve("audit.log"), 1), "n1")) {
       for (int i = 0; i < 7; i++) {

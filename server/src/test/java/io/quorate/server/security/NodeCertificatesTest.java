@@ -133,15 +133,15 @@ class NodeCertificatesTest {
     assertEquals(client("n2"), identify(issue("CN=n2, OU=web, O=shop")));
     assertEquals(
         client("n2"), identify(issue("CN=n2, OU=quorate-node, O=shop", usage(id_kp_clientAuth))));
-    for (CertifiedKey nobody :
+    assertEquals(client(""), identify(issue("O=shop")));
+    assertEquals(client(""), identify(issue("CN=alice, CN=bob")));
+    for (CertifiedKey untrusted :
         List.of(
             node(OTHER, "n2"),
             CA.issueNode("n2", List.of(HOST), NOW.minusSeconds(5)),
             CA.issueClient("alice", NOW.minusSeconds(5)),
-            issue("O=shop"),
-            issue("CN=alice, CN=bob"),
             issue("CN=n2, OU=quorate-node, O=shop", usage(id_kp_serverAuth)))) {
-      assertEquals(Credentials.ANONYMOUS, identify(nobody), nobody::toString);
+      assertEquals(Credentials.ANONYMOUS, identify(untrusted), untrusted::toString);
     }
   }
 
