@@ -21,9 +21,9 @@ class Needle {
     return Quorate.embedded()
         .name(name)
         .tls(
-            Path.of("tls", name + ".pem"),
-            Path.of("tls", name + "-key.pem"),
-            Path.of("tls/ca.pem"));
+            Path.of("certs", name + ".pem"),
+            Path.of("certs", name + "-key.pem"),
+            Path.of("certs/ca.pem"));
   }
 
   static void main() throws Exception {

@@ -30,8 +30,8 @@ public final class AuthCommand extends CommandGroup {
       footer = {
         "",
         "Example:",
-        "  quorate auth enable --cacert tls/ca.pem --tls-cert tls/admin.pem --tls-key"
-            + " tls/admin-key.pem"
+        "  quorate auth enable --cacert certs/ca.pem --tls-cert certs/admin.pem --tls-key"
+            + " certs/admin-key.pem"
       })
   static final class AuthEnableCommand extends AuthChangeCommand {
 

@@ -18,8 +18,8 @@ final class CertificateDirectoryOption {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Directory of the CA and the certificates (default: tls).")
-  private Path path = Path.of("tls");
+      description = "Directory of the CA and the certificates (default: certs).")
+  private Path path = Path.of("certs");
 
   CertificateDirectory directory() {
     return new CertificateDirectory(path.toAbsolutePath().normalize());

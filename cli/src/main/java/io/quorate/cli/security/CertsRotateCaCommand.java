@@ -37,9 +37,9 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Example:",
-      "  quorate certs rotate-ca --dir tls",
-      "  quorate certs create --dir tls --renew",
-      "  quorate certs rotate-ca --dir tls --finish"
+      "  quorate certs rotate-ca",
+      "  quorate certs create --renew",
+      "  quorate certs rotate-ca --finish"
     })
 final class CertsRotateCaCommand extends Subcommand {
   @Mixin private CertificateDirectoryOption dir = new CertificateDirectoryOption();

@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "show",
     description = "Shows the subject, hosts, usages and expiry of each certificate in a PEM file.",
-    footer = {"", "Example:", "  quorate certs show tls/n1.pem"})
+    footer = {"", "Example:", "  quorate certs show certs/n1.pem"})
 final class CertsShowCommand extends Subcommand {
   @Parameters(paramLabel = "FILE", description = "PEM file with one or more certificates.")
   private Path file = Path.of("");

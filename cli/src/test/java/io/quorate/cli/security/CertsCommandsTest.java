@@ -89,6 +89,12 @@ class CertsCommandsTest {
   }
 
   @Test
+  void theDefaultDirectoryIsCerts() {
+    assertEquals(
+        Path.of("certs").toAbsolutePath(), new CertificateDirectoryOption().directory().path());
+  }
+
+  @Test
   void rotatesTheCaThroughABundle() throws Exception {
     certs(ExitCode.OK, "create --cluster shop --node n1=db1");
     var old = tls.read("ca").certificate();
