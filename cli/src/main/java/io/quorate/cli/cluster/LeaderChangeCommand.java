@@ -73,11 +73,11 @@ abstract class LeaderChangeCommand extends ClientCommand {
     return ExitCode.OK;
   }
 
-  /** Prints a warning to stderr, also in JSON mode, if the promotion's target is drained. */
+  /** Prints a warning to stderr, also in JSON mode, if a drained node is the last resort. */
   private void warnIfDrained(ClusterStatus status, String target) {
     if (isDrained(status, target)) {
       var warning =
-          "Warning: %1$s is drained for maintenance, but this does not prevent its promotion. Choose another primary before you stop it, or run `quorate node undrain %1$s`."
+          "Warning: %1$s is drained for maintenance, but no other node can be promoted. Choose another primary before you stop it, or run `quorate node undrain %1$s`."
               .formatted(target);
       terminal().err().println(warning);
     }

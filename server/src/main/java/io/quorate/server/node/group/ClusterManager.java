@@ -67,7 +67,7 @@ final class ClusterManager implements AutoCloseable {
   private final MemberRegistrar registration;
   private final MembershipReconciler reconciler;
   private final OwnMembershipMonitor admission;
-  private final DrainState drain;
+  final DrainState drain;
   private final ElectionRecorder elections;
 
   ClusterManager(

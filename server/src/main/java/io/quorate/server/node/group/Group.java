@@ -171,6 +171,11 @@ public final class Group implements AutoCloseable {
     }
   }
 
+  /** Returns whether an operator has drained this node. */
+  boolean isDrained() {
+    return cluster.drain.isDraining();
+  }
+
   /** Returns the API that reads and changes the access control policy. */
   public AuthApi authApi() {
     return new AuthAdmin(

@@ -31,6 +31,9 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   /** The reason reported for why a witness cannot become the primary. */
   static final String WITNESS_INELIGIBLE_REASON = "it is a witness and has no data";
 
+  private static final String DRAINED_REASON =
+      "it is drained; choose another node, or run `quorate node undrain` first";
+
   /**
    * Opens and closes this node's Raft group, and routes the requests from the node's network ports
    * to it.
@@ -120,6 +123,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
             .or(replicator::fenceReason)
             .or(() -> Optional.ofNullable(core.state.haltReason()))
             .or(() -> core.isDiskFull() ? Optional.of("its disk is full") : Optional.empty())
+            .or(() -> group.isDrained() ? Optional.of(DRAINED_REASON) : Optional.empty())
             .orElse(""),
         core.memberCache.witnesses(),
         core.versions.usable());

@@ -25,7 +25,7 @@ public interface PromotionParticipant {
    * @param inDoubt the in-sync sets that may be in effect: the last applied one and any later ones
    *     in the log
    * @param acceptsWrites whether the node is the leader and accepts writes
-   * @param unfitReason the reason why the node could not accept writes, or an empty string if it
+   * @param unfitReason the reason why the node should not be the primary, or an empty string if it
    *     could
    * @param witnesses the ids of the members that store no data
    * @param entryVersion the newest entry version that all members are known to apply
