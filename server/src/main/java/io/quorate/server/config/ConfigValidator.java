@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import static io.quorate.server.config.SecuritySettings.*;
 import static io.quorate.server.config.SettingCatalog.*;
 
 import java.nio.file.Path;
