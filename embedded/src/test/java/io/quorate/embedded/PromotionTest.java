@@ -111,6 +111,27 @@ class PromotionTest {
   }
 
   @Test
+  void aDrainedReplicaIsPromotedOnlyAsTheLastResort() {
+    var n1 = primary("async");
+    var n2 = replica("n2", n1);
+    var n3 = replica("n3", n1);
+    awaitReplicas(2);
+    var admin = n2.client().admin();
+    var replication = n2.client().replication();
+    var _ = admin.drainNode("n3");
+    assertEquals("n2", replication.planPromotion().to());
+    var _ = admin.undrainNode("n3");
+    var _ = admin.drainNode("n2");
+    assertEquals("n3", replication.planPromotion().to());
+    var refused = assertThrows(UnsafeOperationException.class, n2::promoteToPrimary);
+    assertTrue(String.valueOf(refused.getMessage()).contains("drained"), refused::toString);
+
+    n3.close();
+    n1.close();
+    assertEquals("n2", replication.planPromotion().to());
+  }
+
+  @Test
   void switchoverLosesNoWritesAndClientsContinue() throws Exception {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
