@@ -2,6 +2,8 @@ package io.quorate.server.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.quorate.auth.AuthTable;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.AuthPolicy;
@@ -12,12 +14,15 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class EnforcementLogTest {
   @Test
   void logsAtStartupAndWhenEnforcementChanges(@TempDir Path directory) throws IOException {
     var store = new AuthPolicyStore(() -> Optional.of(directory.resolve("policy")), false);
     AuthPolicy.Builder policy = AuthTable.INITIAL_POLICY.toBuilder();
+    var logger = (Logger) LoggerFactory.getLogger(EnforcementLog.class);
+    logger.setLevel(Level.INFO);
     try (var log = new SecurityLog()) {
       EnforcementLog.start(store, false);
       assertEquals(1, log.containing("is not enforced, so").size());
@@ -32,6 +37,8 @@ class EnforcementLogTest {
 
       EnforcementLog.start(store, true);
       assertEquals(1, log.containing("only because auth.required").size());
+    } finally {
+      logger.setLevel(null);
     }
   }
 }
