@@ -12,10 +12,12 @@ import io.quorate.client.Grant;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.Permission;
 import io.quorate.client.PermissionDeniedException;
+import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.TlsOptions;
 import io.quorate.client.UnauthenticatedException;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
@@ -104,6 +106,10 @@ class SecuredNodeTest {
       assertEquals(1, client.kv().deletePrefix("app/").deleted());
 
       long lease = client.leases().grant(TIMEOUT).id();
+      var attached = PutOptions.defaults().withLease(lease);
+      client.kv().put("app/leased", "1", attached);
+      assertThrows(
+          UnsafeOperationException.class, () -> node.client().kv().put("other", "1", attached));
       var _ = client.leases().revoke(lease);
 
       var documents = client.collection("app-docs");

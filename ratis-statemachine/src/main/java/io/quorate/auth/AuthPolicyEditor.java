@@ -153,7 +153,9 @@ final class AuthPolicyEditor {
       if (!grants.remove(grant)) {
         throw new Rejection(
             Reason.NOT_FOUND,
-            describe("role", role.getName()) + " does not have the grant " + describe(grant)
+            describe("role", role.getName())
+                + " does not have the grant "
+                + describe(grant)
                 + "; revoke each grant exactly as `quorate role list` shows it");
       }
     }

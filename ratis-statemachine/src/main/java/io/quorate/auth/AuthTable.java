@@ -1,9 +1,9 @@
 package io.quorate.auth;
 
-import io.quorate.command.Requester;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthRole;

@@ -1,7 +1,5 @@
 package io.quorate.lease;
 
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.LeaseOperation;
@@ -15,6 +13,8 @@ import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Applies the lease operations of one log entry. Used only by the apply thread. */
 public final class LeaseTable {

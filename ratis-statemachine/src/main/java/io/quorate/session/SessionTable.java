@@ -1,6 +1,5 @@
 package io.quorate.session;
 
-import java.util.function.Consumer;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,12 +1,12 @@
 package io.quorate.cli.backup;
 
-import io.quorate.client.PermissionDeniedException;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.harness.text.DurationFormat;

@@ -1,10 +1,10 @@
 package io.quorate.cli.security;
 
-import io.quorate.client.AuthUser;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Auth;
+import io.quorate.client.AuthUser;
 import io.quorate.client.Grant;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
@@ -55,7 +55,8 @@ public final class RoleCommand extends CommandGroup {
               ? "No user had it."
               : "It was removed from these users: " + String.join(", ", users) + ".";
       return new Result(
-          "Deleted role " + role + ". " + effect, subject().add("deleted", true).add("users", users));
+          "Deleted role " + role + ". " + effect,
+          subject().add("deleted", true).add("users", users));
     }
   }
 

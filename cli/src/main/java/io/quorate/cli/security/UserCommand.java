@@ -51,7 +51,8 @@ public final class UserCommand extends CommandGroup {
       auth.createUser(user, roles);
       return new Result(
           "Created user %1$s. Any valid certificate with the common name %1$s authenticates as this user, even one that was issued to a deleted user."
-              .formatted(user), subject().add("roles", roles));
+              .formatted(user),
+          subject().add("roles", roles));
     }
   }
 
@@ -68,7 +69,8 @@ public final class UserCommand extends CommandGroup {
       auth.deleteUser(user);
       return new Result(
           "Deleted user %s. Its certificates would work again if you created a user with the same name before they expire."
-              .formatted(user), subject().add("deleted", true));
+              .formatted(user),
+          subject().add("deleted", true));
     }
   }
 
@@ -102,7 +104,9 @@ public final class UserCommand extends CommandGroup {
     }
   }
 
-  /** The base class of {@code user grant} and {@code user revoke}, which take the same arguments. */
+  /**
+   * The base class of {@code user grant} and {@code user revoke}, which take the same arguments.
+   */
   abstract static class UserRoleCommand extends UserChangeCommand {
     @Parameters(index = "1", paramLabel = "ROLE", description = "Name of the role.")
     String role = "";
@@ -117,8 +121,7 @@ public final class UserCommand extends CommandGroup {
     Result change(Auth auth) {
       auth.grantRole(user, role);
       return new Result(
-          "Granted role %s to user %s.".formatted(role, user),
-          subject().add("granted", role));
+          "Granted role %s to user %s.".formatted(role, user), subject().add("granted", role));
     }
   }
 
@@ -131,8 +134,7 @@ public final class UserCommand extends CommandGroup {
     Result change(Auth auth) {
       auth.revokeRole(user, role);
       return new Result(
-          "Revoked role %s from user %s.".formatted(role, user),
-          subject().add("revoked", role));
+          "Revoked role %s from user %s.".formatted(role, user), subject().add("revoked", role));
     }
   }
 

@@ -14,8 +14,9 @@ import java.util.Optional;
 
 /**
  * Defines all settings, in the order in which they are resolved and displayed. A setting whose
- * default is derived from another must come after it. To add a setting, add a constant here or in {@link SecuritySettings}, add a
- * component to {@link NodeConfig}, and regenerate the reference with {@code ReferenceDocsTest}.
+ * default is derived from another must come after it. To add a setting, add a constant here or in
+ * {@link SecuritySettings}, add a component to {@link NodeConfig}, and regenerate the reference
+ * with {@code ReferenceDocsTest}.
  */
 final class SettingCatalog {
   private static final List<Setting<?>> DECLARED = new ArrayList<>();

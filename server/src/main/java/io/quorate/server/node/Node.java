@@ -1,6 +1,5 @@
 package io.quorate.server.node;
 
-import io.quorate.server.security.EnforcementLog;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.NodeStatus;
@@ -35,6 +34,7 @@ import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.security.AuditFile;
 import io.quorate.server.security.AuditLog;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.EnforcementLog;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;

@@ -1,8 +1,8 @@
 package io.quorate.server.security;
 
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.server.api.AuthPolicySource;
 import io.quorate.server.api.Caller;

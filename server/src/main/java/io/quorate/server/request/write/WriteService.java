@@ -1,6 +1,5 @@
 package io.quorate.server.request.write;
 
-import io.quorate.server.security.Authorizer;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.ProposedCommand;
@@ -21,6 +20,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,7 +161,8 @@ public final class WriteService implements WriteApi {
    * majority of the members has stored it, whatever the replication mode. The change is accepted
    * even if the disks are full, so that a token can always be revoked.
    */
-  public CompletableFuture<Long> changeAuth(Command.ChangeAuth command, Principal caller, Deadline deadline) {
+  public CompletableFuture<Long> changeAuth(
+      Command.ChangeAuth command, Principal caller, Deadline deadline) {
     WriteRejection blocked = rejection.get().filter(reason -> !reason.growthOnly()).orElse(null);
     if (blocked != null) {
       return CompletableFuture.failedFuture(
