@@ -220,6 +220,11 @@ public final class StateView implements AutoCloseable {
     return head.history().mayContain(epoch, term, index, head.applied().index());
   }
 
+  /** Returns an upper bound on the last index that this history shares with another position's. */
+  public long lastIndexUpTo(TermIndex position) {
+    return head.history().lastIndexUpTo(position.term(), position.index());
+  }
+
   /**
    * Returns consecutive changes starting at the given counter, up to the limit and about 4 MiB. If
    * the first change has a higher counter than requested, the earlier ones have been trimmed,

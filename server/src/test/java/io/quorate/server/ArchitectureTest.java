@@ -75,13 +75,14 @@ class ArchitectureTest {
                   + " cluster.[admin|bootstrap|election|failover|membership|settings|stall|status]",
               "raft storage ratis peer request"),
           new Area("replication", "replication..", "raft storage ratis peer request cluster"),
-          new Area("backup", "backup", "raft storage peer cluster replication"),
+          new Area("shipping", "shipping..", "raft storage rpc peer request replication"),
+          new Area("backup", "backup..", "raft storage peer cluster replication shipping"),
           new Area("warmup", "cluster.warmup", "raft ratis rpc servers peer request cluster"),
           new Area(
               "node",
               "node..",
               "raft storage metrics ratis rpc servers peer request cluster replication backup"
-                  + " warmup"));
+                  + " warmup shipping"));
 
   private static String[] qualified(List<String> packages) {
     return packages.stream().map(name -> SERVER + "." + name).toArray(String[]::new);

@@ -1,14 +1,18 @@
 package io.quorate.server.raft.ratis;
 
+import com.google.protobuf.ByteString;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.raft.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,7 +31,7 @@ import org.apache.ratis.server.raftlog.segmented.LogBytes;
  * Reports the progress of this node's Raft log: where it starts and ends, and how much of it is
  * committed, applied and replicated. Thread-safe.
  */
-public final class RaftLogProgress {
+public final class RaftLogProgress implements RetainedLog {
   /**
    * The number of log entries that the state machine can replay at startup without a noticeable
    * delay.
@@ -173,6 +177,35 @@ public final class RaftLogProgress {
         }
       }
     }
+  }
+
+  @Override
+  public Optional<ShippedEntry> entry(long index) throws IOException {
+    RaftServer.Division current = division.current();
+    if (current == null || !current.getRaftLog().isOpened()) {
+      throw new IOException("the Raft log is closed");
+    }
+    RaftLog log = current.getRaftLog();
+    LogEntryProto entry;
+    try {
+      entry = log.get(index);
+    } catch (IOException e) {
+      if (index < log.getStartIndex()) {
+        return Optional.empty(); // The segment was purged while it was being loaded.
+      }
+      throw e;
+    } catch (IllegalStateException e) {
+      throw new IOException("the Raft log is closed", e);
+    }
+    return Optional.ofNullable(entry).map(RaftLogProgress::toShipped);
+  }
+
+  private static ShippedEntry toShipped(LogEntryProto entry) {
+    ByteBuffer data = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+    return ShippedEntry.newBuilder()
+        .setTerm(entry.getTerm())
+        .setData(ByteString.copyFrom(data))
+        .build();
   }
 
   /** Returns the last index of the local log, whether or not that entry is committed. */

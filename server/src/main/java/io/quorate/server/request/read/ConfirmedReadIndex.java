@@ -8,9 +8,9 @@ package io.quorate.server.request.read;
  * @param asOfNanos the time at which the guarantee held, on this node's monotonic clock
  * @param local whether this node confirmed the index itself, as the leader
  */
-record ConfirmedReadIndex(long term, long index, long asOfNanos, boolean local) {
+public record ConfirmedReadIndex(long term, long index, long asOfNanos, boolean local) {
   /** Returns how many milliseconds ago this read index was known to be current, rounded up. */
-  long ageMs(long nowNanos) {
+  public long ageMs(long nowNanos) {
     return ceilMs(nowNanos - asOfNanos);
   }
 

@@ -156,6 +156,11 @@ final class ReadBarrier {
     };
   }
 
+  /** See {@link ReadService#readIndex}. */
+  CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
+    return readPoints.get(level, deadline).thenApply(this::updateCache);
+  }
+
   private CompletableFuture<ReadCondition> confirmed(Deadline deadline) {
     return awaitApplied(
         readPoints

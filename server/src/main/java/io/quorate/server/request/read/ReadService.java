@@ -173,6 +173,16 @@ public final class ReadService implements ReadApi, AutoCloseable {
     barrier.catchUp(onCaughtUp);
   }
 
+  /**
+   * Obtains a read index from the leader, for a mirror that follows this node. Does not wait until
+   * this node has applied the index.
+   *
+   * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
+   */
+  public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
+    return failures.guard(() -> barrier.readIndex(level, deadline));
+  }
+
   /** Reads the access control policy, including token hashes. The read is linearizable. */
   public CompletableFuture<AuthPolicy> authPolicy(RequestContext call) {
     var options = ReadOptions.newBuilder().setConsistency(Consistency.LINEARIZABLE).build();

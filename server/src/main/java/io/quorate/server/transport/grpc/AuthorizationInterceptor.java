@@ -75,6 +75,7 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                   ClusterGrpc.getRollbacksMethod(),
                   ClusterGrpc.getResyncMethod(),
                   ClusterGrpc.getScrubMethod(),
+                  ClusterGrpc.getPromoteMirrorMethod(),
                   SnapshotsGrpc.getOpenMethod(),
                   SnapshotsGrpc.getReadMethod(),
                   SnapshotsGrpc.getCloseMethod()))
