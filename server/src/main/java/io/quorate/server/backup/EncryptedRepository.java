@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,6 +42,18 @@ final class EncryptedRepository implements Repository {
     Files.delete(file);
     delegate.put(storedName(name), encrypted);
     Files.deleteIfExists(encrypted);
+  }
+
+  @Override
+  public void write(String name, byte[] content) throws IOException {
+    var encrypted = new ByteArrayOutputStream();
+    cipher.encrypt(new ByteArrayInputStream(content), encrypted);
+    delegate.write(storedName(name), encrypted.toByteArray());
+  }
+
+  @Override
+  public List<String> directories(String prefix) throws IOException {
+    return delegate.directories(prefix);
   }
 
   @Override

@@ -10,9 +10,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * A backup repository in a directory on any file system. The directory is not created until
@@ -41,6 +43,30 @@ final class FileRepository implements Repository {
     }
     DurableFiles.sync(source);
     DurableFiles.rename(source, target);
+  }
+
+  @Override
+  public void write(String name, byte[] content) throws IOException {
+    Path target = root.resolve(name);
+    DurableFiles.createDirectories(target.resolveSibling(""));
+    // Two processes may write the same object, so each uses its own temporary file.
+    Path partial = root.resolve(name + "." + UUID.randomUUID() + PARTIAL);
+    try {
+      Files.write(partial, content);
+      DurableFiles.sync(partial);
+      DurableFiles.rename(partial, target);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  @Override
+  public List<String> directories(String prefix) throws IOException {
+    try (var files = Files.list(root.resolve(prefix))) {
+      return files.filter(Files::isDirectory).map(it -> prefix + it.getFileName() + "/").toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
   }
 
   @Override

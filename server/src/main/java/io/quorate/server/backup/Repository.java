@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -23,6 +24,9 @@ public interface Repository {
    */
   void put(String name, Path file) throws IOException;
 
+  /** Stores a small object atomically, replacing any existing one. Does not need the lock. */
+  void write(String name, byte[] content) throws IOException;
+
   /** Reads a small object into memory. */
   byte[] read(String name) throws IOException;
 
@@ -41,6 +45,12 @@ public interface Repository {
 
   /** Returns the names and sizes of all objects whose names start with the prefix. */
   SortedMap<String, Long> list(String prefix) throws IOException;
+
+  /**
+   * Returns the directories directly below a prefix that ends with a slash. Each result includes
+   * the prefix and ends with a slash.
+   */
+  List<String> directories(String prefix) throws IOException;
 
   /** Deletes an object if it exists. */
   void delete(String name) throws IOException;

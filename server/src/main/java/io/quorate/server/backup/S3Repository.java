@@ -29,6 +29,7 @@ import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
@@ -117,8 +118,8 @@ final class S3Repository implements Repository {
     Files.delete(file);
   }
 
-  /** Uploads a small object from memory to the S3 bucket. */
-  void write(String name, byte[] content) throws IOException {
+  @Override
+  public void write(String name, byte[] content) throws IOException {
     putObject(name, ByteSource.wrap(content));
   }
 
@@ -260,6 +261,22 @@ final class S3Repository implements Repository {
     SortedMap<String, Long> sizes = new TreeMap<>();
     listObjects(start).forEach(object -> sizes.put(object.name(), object.sizeBytes()));
     return sizes;
+  }
+
+  @Override
+  public List<String> directories(String start) throws IOException {
+    return call(
+        "list objects",
+        () ->
+            client
+                .listObjectsV2Paginator(
+                    list -> list.bucket(bucket).prefix(prefix + start).delimiter("/"))
+                .commonPrefixes()
+                .stream()
+                .map(CommonPrefix::prefix)
+                .map(name -> name.substring(prefix.length()))
+                .distinct()
+                .toList());
   }
 
   /** Lists the objects whose names begin with {@code start}, in the server's order. */

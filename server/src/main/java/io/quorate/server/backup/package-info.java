@@ -10,6 +10,8 @@
  *       backup, with its file list and state digest.
  *   <li>{@code catalog/SEQ.HASH.json}: one {@link io.quorate.server.backup.CatalogEntry} per backup
  *       or restore, with its timeline, key ID and creator.
+ *   <li>{@code log/GROUP/TERM-INDEX/…}: the segments of the continuous archive (see {@link
+ *       io.quorate.server.backup.ArchiveStore}).
  *   <li>{@code running/KIND-UUID}: in a bucket, the {@link io.quorate.server.backup.RepositoryLock}
  *       of a running backup or prune.
  * </ul>
