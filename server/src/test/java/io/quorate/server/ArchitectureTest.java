@@ -67,7 +67,7 @@ class ArchitectureTest {
           new Area("ratis", "raft.ratis..", "raft storage metrics"),
           new Area("rpc", "transport.rpc", ""),
           new Area("servers", "transport.grpc transport.http", "storage rpc"),
-          new Area("peer", "transport.peer", "raft rpc cluster replication"),
+          new Area("peer", "transport.peer", "raft rpc cluster replication shipping"),
           new Area("request", "request..", "raft storage rpc peer"),
           new Area(
               "cluster",

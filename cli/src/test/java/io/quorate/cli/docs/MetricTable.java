@@ -104,6 +104,7 @@ public final class MetricTable {
       metrics.cursors(() -> 0);
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
+      metrics.logShipping(() -> 0, () -> 0);
       metrics.snapshots(() -> 0, () -> 0, () -> 0);
       metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
       var context = RequestContext.internal(Duration.ofMinutes(1));

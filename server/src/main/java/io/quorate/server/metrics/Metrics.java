@@ -343,6 +343,15 @@ public final class Metrics implements AutoCloseable {
     counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
   }
 
+  /** Registers the meters for the mirrors that follow this node directly. */
+  public void logShipping(LongSupplier bytesSent, IntSupplier connected) {
+    counter("quorate.shipping.sent.bytes", "Log bytes sent to mirrors", bytesSent);
+    gauge(
+        "quorate.shipping.connected.mirrors",
+        "Mirrors that follow this node directly",
+        connected::getAsInt);
+  }
+
   /**
    * Registers the meters for scheduled backups. Does nothing if the node has no backup schedule.
    */

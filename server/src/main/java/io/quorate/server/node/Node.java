@@ -37,6 +37,7 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.EnforcementLog;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
@@ -47,6 +48,7 @@ import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
 import io.quorate.server.transport.peer.CheckpointEndpoints;
 import io.quorate.server.transport.peer.GrpcHelloClient;
+import io.quorate.server.transport.peer.LogShippingService;
 import io.quorate.server.transport.peer.NodeService;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.peer.SnapshotService;
@@ -172,6 +174,10 @@ public final class Node implements AutoCloseable {
               authorizer);
       grpc.add(nodes.verifiedBy(peers, errors));
       grpc.add(resources.add(new SnapshotService(checkpoints)));
+      grpc.add(
+          resources
+              .add(new LogShippingService(this::shipper, checkpoints, errors))
+              .verifiedBy(peers));
       this.http =
           new HttpServer(
               HttpConfig.of(config, security, authorizer),
@@ -411,6 +417,13 @@ public final class Node implements AutoCloseable {
   public void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
     var _ = serving.fatalError.thenRun(onFatalError);
+  }
+
+  private LogShipper shipper() {
+    return serving
+        .open()
+        .map(Group::shipper)
+        .orElseThrow(() -> RequestException.unavailable(serving.notServingMessage()));
   }
 
   private boolean canWarmUp() {

@@ -75,6 +75,19 @@ public final class LogCursor {
     return Optional.of(batch.setDigest(complete ? end.root() : "").build());
   }
 
+  /** Returns whether the entry at a position is this cursor's current entry, or precedes it. */
+  boolean hasRead(TermIndex entry) throws ShippingException {
+    if (!onHistory || entry.index() > position.index() || entry.term() > position.term()) {
+      return false;
+    }
+    try (StateView view = state.view()) {
+      requireSameState();
+      return view.onHistory(TermHistory.epochOf(entry.term()), entry.term(), entry.index());
+    } catch (RequestException e) {
+      throw new ShippingException(TailEnd.Reason.UNAVAILABLE, e.error().getMessage());
+    }
+  }
+
   private ShippedEntry read(long index) throws ShippingException, IOException {
     Optional<ShippedEntry> entry = log.entry(index);
     if (entry.isEmpty()) {

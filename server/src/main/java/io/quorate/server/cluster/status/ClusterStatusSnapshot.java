@@ -2,6 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
 import io.quorate.proto.v1.ReplicationModeStatus;
@@ -10,6 +11,7 @@ import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.status.ClusterStatusSummarizer;
+import io.quorate.status.MirrorReports;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
 import io.quorate.status.ReplicaState;
@@ -295,6 +297,9 @@ record ClusterStatusSnapshot(
         .ifPresent(settings -> status.setReplication(settings.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
     BackupSummary.addTo(status, statuses.values());
+    List<MirrorStatus> mirrors =
+        MirrorReports.merge(
+            statuses.values().stream().flatMap(node -> node.getMirrorsList().stream()).toList());
     leader().ifPresent(leader -> status.addAllWarnings(leader.getWaitingReplacementsList()));
     status
         .addAllSuccessors(successors())
@@ -304,6 +309,8 @@ record ClusterStatusSnapshot(
         .addAllWarnings(AccessControlWarnings.warnings(statuses.values()))
         .addAllWarnings(modeAfterFailover())
         .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
+        .addAllWarnings(mirrors.stream().flatMap(it -> MirrorReports.warning(it).stream()).toList())
+        .addAllMirrors(mirrors)
         .addAllNodes(nodes());
     return ClusterStatusSummarizer.addTo(status);
   }

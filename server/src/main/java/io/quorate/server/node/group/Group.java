@@ -24,6 +24,7 @@ import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.ExpiryProposer;
 import io.quorate.server.request.write.NoOpProposer;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.transport.peer.GrpcPeerAdminClient;
 import io.quorate.server.transport.peer.GrpcPeerStatusClient;
@@ -54,6 +55,7 @@ public final class Group implements AutoCloseable {
   private final ConsistencyChecks checks;
   private final ReplicationMonitor monitor;
   private final ClusterManager cluster;
+  private final GroupShipping shipping;
   private final MemberHealth health;
   private final OverriddenSettingWarnings settingWarnings;
 
@@ -72,6 +74,7 @@ public final class Group implements AutoCloseable {
     this.requests = new RequestPipeline(core);
     this.storage = new GroupStorage(core, requests.indexes);
     this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));
+    this.shipping = new GroupShipping(core, requests.reader, cluster.api, monitor.replicas);
     this.health = new MemberHealth(core, requests.reader, cluster.api);
     this.settingWarnings =
         new OverriddenSettingWarnings(
@@ -111,6 +114,7 @@ public final class Group implements AutoCloseable {
     }
     storage.startPurger();
     monitor.start();
+    shipping.start();
     PeriodicTask registryRefresh =
         core.resources.add(
             new PeriodicTask("quorate-registry", REGISTRY_INTERVAL, core.memberCache::refresh));
@@ -199,11 +203,12 @@ public final class Group implements AutoCloseable {
   }
 
   public TopologySource topology() {
-    return new GroupTopologySource(
-        core.replicator,
-        monitor.replicas,
-        core.config.node().region(),
-        core.config.reads().weight());
+    return shipping.topology;
+  }
+
+  /** Returns the component that ships the log to mirrors. */
+  public LogShipper shipper() {
+    return shipping.shipper;
   }
 
   public ClusterApi clusterApi() {

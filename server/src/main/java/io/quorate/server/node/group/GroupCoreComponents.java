@@ -27,6 +27,7 @@ import io.quorate.server.replication.snapshot.CheckpointFetcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.shipping.RetentionHolds;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
@@ -84,6 +85,9 @@ final class GroupCoreComponents {
   final FastFailover failover;
   final LogEntryVersions versions;
   final Proposer proposer;
+
+  /** The log entries that mirrors and the archive still need. */
+  final RetentionHolds holds = new RetentionHolds(System::nanoTime);
 
   /**
    * The callbacks through which the group's components add their fields to this node's status. They

@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.engine.Engine;
+import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.raft.ratis.LogPurger;
@@ -18,6 +19,7 @@ import io.quorate.server.storage.state.StateFlusher;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 
 /**
@@ -40,6 +42,7 @@ final class GroupStorage {
         new MinMatchIndexTracker(
             core.replicator,
             core.replicator.log()::commonMatchIndex,
+            core.holds::minIndex,
             core.peerConnections,
             System::nanoTime);
     LogRetention retention =
@@ -62,13 +65,27 @@ final class GroupStorage {
 
     core.dispatcher.onNotification(
         KindCase.MIN_MATCH_INDEX,
-        (_, frame) -> minMatchIndex.onLeaderUpdate(frame.getMinMatchIndex().getMatchIndex()));
+        (leader, frame) -> onLeaderUpdate(leader, frame.getMinMatchIndex()));
     core.statusFields.add(this::addStatus);
     core.metrics.openViews(() -> core.state.query(Engine::openViews).orElse(0));
     core.metrics.snapshots(
         core.node.checkpointBytesSent(),
         core.fetcher::downloadedBytes,
         () -> core.fetcher.stats().fullSyncs());
+  }
+
+  private void onLeaderUpdate(String leader, MinMatchIndex update) {
+    minMatchIndex.onLeaderUpdate(update.getMatchIndex());
+    core.holds.onLeaderReport(
+        leader,
+        update.hasShippedIndex()
+            ? OptionalLong.of(update.getShippedIndex())
+            : OptionalLong.empty());
+  }
+
+  /** Returns the index after which entries are retained for mirrors and the archive. */
+  private long heldIndex() {
+    return core.isDiskFull() ? Long.MAX_VALUE : core.holds.minIndex().orElse(Long.MAX_VALUE);
   }
 
   void startFlusher() {
@@ -92,7 +109,7 @@ final class GroupStorage {
             core.replicator,
             core.state,
             PURGE_INTERVAL,
-            durable -> log.purgeableIndex(durable, retention.purgeableUpTo())));
+            durable -> log.purgeableIndex(durable, retention.purgeableUpTo(), heldIndex())));
   }
 
   /**

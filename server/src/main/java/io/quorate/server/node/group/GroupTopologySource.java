@@ -8,6 +8,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
+import io.quorate.server.shipping.MirrorTracker;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -17,25 +18,32 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class GroupTopologySource implements TopologySource {
   private final Consensus replicator;
   private final ReplicaStatusPublisher replicas;
+  private final MirrorTracker mirrors;
   private final String region;
   private final int readWeight;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Creates a source that notifies its listeners when the leader or the set of replicas serving
-   * reads changes.
+   * Creates a source that notifies its listeners when the leader, the mirrors or the set of
+   * replicas serving reads changes.
    *
    * @param region this node's region, or an empty string if none is configured
    * @param readWeight this node's relative share of reads; 0 means that it receives none
    */
   GroupTopologySource(
-      Consensus replicator, ReplicaStatusPublisher replicas, String region, int readWeight) {
+      Consensus replicator,
+      ReplicaStatusPublisher replicas,
+      MirrorTracker mirrors,
+      String region,
+      int readWeight) {
     this.replicator = replicator;
     this.replicas = replicas;
+    this.mirrors = mirrors;
     this.region = region;
     this.readWeight = readWeight;
     replicator.onLeadershipChange(() -> listeners.forEach(Runnable::run));
     replicas.onRotationChange(() -> listeners.forEach(Runnable::run));
+    mirrors.onTopologyChange(() -> listeners.forEach(Runnable::run));
   }
 
   @Override
@@ -72,7 +80,7 @@ final class GroupTopologySource implements TopologySource {
             .setServing(node.getServing() && readWeight > 0);
       }
     }
-    return topology.build();
+    return topology.addAllMirrors(mirrors.topology()).build();
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.quorate.server.replication.monitor.ProgressRequester;
 import io.quorate.server.replication.monitor.ReplicaClassifier;
 import io.quorate.server.replication.monitor.ReplicaLagMonitor;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
+import java.util.OptionalLong;
 
 /**
  * Measures replication lag. Each replica reports its progress to the leader, which broadcasts the
@@ -57,6 +58,7 @@ final class ReplicationMonitor {
             core::operations,
             core.fetcher::isFetching,
             consistencyChecker::mark,
+            core.holds::minLocalIndex,
             core.peerConnections,
             core.config.replication().heartbeatInterval(),
             System::nanoTime);
@@ -95,6 +97,11 @@ final class ReplicationMonitor {
   private void onProgress(Progress report) {
     core.tracker.onApplied(report.getNodeId(), report.getAppliedIndex());
     lagMonitor.onProgress(report);
+    core.holds.onFollowerReport(
+        report.getNodeId(),
+        report.hasShippedIndex()
+            ? OptionalLong.of(report.getShippedIndex())
+            : OptionalLong.empty());
     consistencyChecker.onProgress(report);
   }
 

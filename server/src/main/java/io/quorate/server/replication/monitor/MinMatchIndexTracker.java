@@ -1,11 +1,14 @@
 package io.quorate.server.replication.monitor;
 
+import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Tracks the highest log index that every member has stored. The leader computes the index and
@@ -17,6 +20,7 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
 
   private final Consensus replicator;
   private final LongSupplier matchIndex;
+  private final Supplier<OptionalLong> shippedIndex;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
   // The time at which the leader last sent the lowest match index to the followers. Only the ticker
@@ -28,14 +32,18 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
    * Creates an instance.
    *
    * @param matchIndex supplies, on the leader, the lowest match index among the other members
+   * @param shippedIndex supplies the last index that all mirrors and the archive have, which is
+   *     sent along
    */
   public MinMatchIndexTracker(
       Consensus replicator,
       LongSupplier matchIndex,
+      Supplier<OptionalLong> shippedIndex,
       PeerTransport transport,
       LongSupplier nanoTime) {
     this.replicator = replicator;
     this.matchIndex = matchIndex;
+    this.shippedIndex = shippedIndex;
     this.transport = transport;
     this.nanoTime = nanoTime;
     this.lastSentNanos = nanoTime.getAsLong() - SEND_INTERVAL_NANOS;
@@ -63,11 +71,9 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
     lastSentNanos = now;
     long minIndex = matchIndex.getAsLong();
     index = minIndex;
-    PeerFrame frame =
-        PeerFrame.newBuilder()
-            .setMinMatchIndex(
-                io.quorate.proto.internal.v1.MinMatchIndex.newBuilder().setMatchIndex(minIndex))
-            .build();
+    var update = MinMatchIndex.newBuilder().setMatchIndex(minIndex);
+    shippedIndex.get().ifPresent(update::setShippedIndex);
+    PeerFrame frame = PeerFrame.newBuilder().setMinMatchIndex(update).build();
     replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
   }
 }

@@ -10,6 +10,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.transport.peer.PeerTransport;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -36,6 +37,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private final LongSupplier operations;
   private final BooleanSupplier syncing;
   private final Supplier<Optional<DigestAt>> mark;
+  private final Supplier<OptionalLong> shippedIndex;
   private final PeerTransport transport;
   private final long heartbeatNanos;
   private final LongSupplier nanoTime;
@@ -53,6 +55,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
    *
    * @param mark supplies this node's latest state digest, which the leader compares with those of
    *     the other members
+   * @param shippedIndex supplies the last index that all of this node's mirrors have
    * @param heartbeat the interval after which an unchanged applied index is reported again
    */
   public ProgressReporter(
@@ -62,6 +65,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
       LongSupplier operations,
       BooleanSupplier syncing,
       Supplier<Optional<DigestAt>> mark,
+      Supplier<OptionalLong> shippedIndex,
       PeerTransport transport,
       Duration heartbeat,
       LongSupplier nanoTime) {
@@ -71,6 +75,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
     this.operations = operations;
     this.syncing = syncing;
     this.mark = mark;
+    this.shippedIndex = shippedIndex;
     this.transport = transport;
     this.heartbeatNanos = heartbeat.toNanos();
     this.nanoTime = nanoTime;
@@ -131,6 +136,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
             .setOperations(operations.getAsLong())
             .setSyncing(syncing.getAsBoolean());
     mark.get().ifPresent(report::setMark);
+    shippedIndex.get().ifPresent(report::setShippedIndex);
     transport.sendNotification(
         leadership.leader(), PeerFrame.newBuilder().setProgress(report).build());
     reported = position;

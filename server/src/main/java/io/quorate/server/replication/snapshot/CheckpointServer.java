@@ -47,35 +47,47 @@ public final class CheckpointServer implements AutoCloseable {
    */
   private static final String WITNESS_ID_PREFIX = "witness-";
 
-  /**
-   * The time without a read after which a backup job is assumed to have died, so that its snapshot
-   * can be deleted. A running backup reads continuously.
-   */
-  private static final Duration BACKUP_IDLE_TIMEOUT = Duration.ofSeconds(30);
+  /** The prefix of a mirror's reader ID. Like backups, mirrors have a slot of their own. */
+  private static final String MIRROR_ID_PREFIX = "mirror-";
 
   /**
-   * The number of files that can be sent to backup jobs at once, in addition to those for members.
-   * A job reads one file at a time, but its previous stream may not have been closed yet.
+   * The time without a read after which a backup job or a mirror is assumed to have died, so that
+   * another one may take its slot. A running download reads continuously.
    */
-  private static final int MAX_BACKUP_STREAMS = 2;
+  private static final Duration ABANDONED_AFTER = Duration.ofSeconds(30);
+
+  /**
+   * The number of files that can be sent to backup jobs at once, and likewise to mirrors. A reader
+   * downloads one file at a time, but its previous stream may not have been closed yet.
+   */
+  private static final int MAX_SINGLE_READER_STREAMS = 2;
+
+  /**
+   * The limits of one kind of reader. Members, backups and mirrors each have their own, so that
+   * none can delay the others. The object's monitor is held while a snapshot is created.
+   */
+  private static final class Slots {
+    final int maxStreams;
+    final Semaphore streams;
+
+    Slots(int maxStreams) {
+      this.maxStreams = maxStreams;
+      this.streams = new Semaphore(maxStreams);
+    }
+  }
+
+  /** A mirror's download of the checkpoint at a log index. */
+  public record MirrorDownload(String nodeId, long index) {}
 
   private final Path root;
   private final Function<String, Optional<Origin>> groups;
   private final TransferConfig config;
   private final LongSupplier nanoTime;
   private final RateLimiter rateLimiter;
-  private final Semaphore streams;
-  private final Semaphore backupStreams = new Semaphore(MAX_BACKUP_STREAMS);
+  private final Slots members;
+  private final Slots backups = new Slots(MAX_SINGLE_READER_STREAMS);
+  private final Slots mirrors = new Slots(MAX_SINGLE_READER_STREAMS);
   private final AtomicLong bytesSent = new AtomicLong();
-
-  /**
-   * The lock that is held while a snapshot is created for a member. Backups use a separate lock,
-   * because creating a backup's snapshot can be slow and must not delay a member that needs to
-   * catch up.
-   */
-  private final Object membersLock = new Object();
-
-  private final Object backupsLock = new Object();
 
   /**
    * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds entries,
@@ -85,10 +97,7 @@ public final class CheckpointServer implements AutoCloseable {
 
   private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
 
-  /**
-   * Whether the server has been closed. The field is written under both snapshot creation locks, so
-   * no snapshot is created after the server closes.
-   */
+  /** Whether the server has been closed. No snapshot is created afterward. */
   private volatile boolean closed;
 
   /**
@@ -131,7 +140,7 @@ public final class CheckpointServer implements AutoCloseable {
     this.config = config;
     this.nanoTime = nanoTime;
     this.rateLimiter = new RateLimiter(config.bytesPerSecond());
-    this.streams = new Semaphore(config.streams());
+    this.members = new Slots(config.streams());
     DurableFiles.deleteTree(root);
     Files.createDirectories(root);
     long period = Math.max(1, config.idleTimeout().toMillis() / 10);
@@ -147,10 +156,35 @@ public final class CheckpointServer implements AutoCloseable {
     return BACKUP_ID_PREFIX + job;
   }
 
-  /** Returns whether a checkpoint is retained for a member, rather than for a backup job. */
-  public boolean isRetainedForMember(String id) {
+  /** Returns the reader ID of a mirror, which cannot collide with a member's ID. */
+  public static String idForMirror(String nodeId) {
+    return MIRROR_ID_PREFIX + nodeId;
+  }
+
+  /**
+   * Returns whether a checkpoint is retained for a member or a mirror, rather than for a backup.
+   */
+  public boolean isRetainedForFullSync(String id) {
     RetainedCheckpoint checkpoint = retained.get(id);
     return checkpoint != null && !isForBackup(checkpoint.nodeId);
+  }
+
+  /**
+   * Returns the mirror for which a checkpoint is retained, or empty if the checkpoint does not
+   * exist. Throws {@code REFUSED} if it belongs to a member or a backup.
+   */
+  public Optional<MirrorDownload> findForMirror(String id) {
+    RetainedCheckpoint checkpoint = retained.get(id);
+    if (checkpoint == null) {
+      return Optional.empty();
+    }
+    if (!checkpoint.nodeId.startsWith(MIRROR_ID_PREFIX)) {
+      throw RequestException.refused("checkpoint " + id + " does not belong to a mirror");
+    }
+    return Optional.of(
+        new MirrorDownload(
+            checkpoint.nodeId.substring(MIRROR_ID_PREFIX.length()),
+            checkpoint.manifest.position().index()));
   }
 
   /**
@@ -179,7 +213,7 @@ public final class CheckpointServer implements AutoCloseable {
    * the Raft group is not open on this node.
    */
   public Manifest open(String group, String nodeId) throws IOException {
-    synchronized (isForBackup(nodeId) ? backupsLock : membersLock) {
+    synchronized (slotsOf(nodeId)) {
       return findOrCreate(group, nodeId);
     }
   }
@@ -221,10 +255,14 @@ public final class CheckpointServer implements AutoCloseable {
       }
     }
     if (isForBackup(nodeId)) {
-      requireNoBackup();
+      requireUnused(backups, "another backup is being copied from this node");
       return create(group, origin, origin.backupFactory(), nodeId);
     }
-    int transfers = retainedFor(false).size();
+    if (nodeId.startsWith(MIRROR_ID_PREFIX)) {
+      requireUnused(mirrors, "another mirror is downloading a snapshot from this node");
+      return create(group, origin, origin.factory(), nodeId);
+    }
+    int transfers = retainedFor(members).size();
     if (transfers >= config.checkpoints()) {
       throw RequestException.overloaded(
           RETRY_AFTER_MS, "%d checkpoint transfers are already in progress".formatted(transfers));
@@ -232,17 +270,20 @@ public final class CheckpointServer implements AutoCloseable {
     return create(group, origin, origin.factory(), nodeId);
   }
 
-  private List<RetainedCheckpoint> retainedFor(boolean backups) {
+  private Slots slotsOf(String nodeId) {
+    return isForBackup(nodeId) ? backups : nodeId.startsWith(MIRROR_ID_PREFIX) ? mirrors : members;
+  }
+
+  private List<RetainedCheckpoint> retainedFor(Slots slots) {
     return retained.values().stream()
-        .filter(checkpoint -> isForBackup(checkpoint.nodeId) == backups)
+        .filter(checkpoint -> slotsOf(checkpoint.nodeId).equals(slots))
         .toList();
   }
 
-  private void requireNoBackup() {
-    for (RetainedCheckpoint other : retainedFor(true)) {
-      if (other.idleNanos(nanoTime.getAsLong()) < BACKUP_IDLE_TIMEOUT.toNanos()) {
-        throw RequestException.overloaded(
-            RETRY_AFTER_MS, "another backup is being copied from this node");
+  private void requireUnused(Slots slots, String message) {
+    for (RetainedCheckpoint other : retainedFor(slots)) {
+      if (other.idleNanos(nanoTime.getAsLong()) < ABANDONED_AFTER.toNanos()) {
+        throw RequestException.overloaded(RETRY_AFTER_MS, message);
       }
       close(other.manifest.id());
     }
@@ -300,13 +341,11 @@ public final class CheckpointServer implements AutoCloseable {
           "%s has %d bytes, but offset %d was requested"
               .formatted(file, found.sizeBytes(), offset));
     }
-    boolean backup = isForBackup(checkpoint.nodeId);
-    Semaphore permits = backup ? backupStreams : streams;
+    Slots slots = slotsOf(checkpoint.nodeId);
+    Semaphore permits = slots.streams;
     if (!permits.tryAcquire()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS,
-          "%d checkpoint files are already being sent"
-              .formatted(backup ? MAX_BACKUP_STREAMS : config.streams()));
+          RETRY_AFTER_MS, "%d checkpoint files are already being sent".formatted(slots.maxStreams));
     }
     try {
       return new ChunkReader(
@@ -362,13 +401,13 @@ public final class CheckpointServer implements AutoCloseable {
   /** Waits for checkpoints that are being created, and then deletes all checkpoints. */
   @Override
   public void close() {
-    synchronized (membersLock) {
-      synchronized (backupsLock) {
-        closed = true;
+    closed = true;
+    for (Slots slots : List.of(members, backups, mirrors)) {
+      synchronized (slots) {
+        retainedFor(slots).forEach(checkpoint -> close(checkpoint.manifest.id()));
       }
     }
     expiry.shutdownNow();
-    List.copyOf(retained.keySet()).forEach(this::close);
   }
 
   /**

@@ -14,6 +14,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -34,7 +35,8 @@ import java.util.stream.Stream;
 /**
  * Checks every call against the rule of its method and the caller's limits, before the service or
  * its placeholder sees the call. A method without a rule is denied, even while access control is
- * off. The Node service is exempt, because it requires a node certificate instead.
+ * off. The Node and LogShipping services are exempt, because they check the certificate of a node
+ * or mirror instead.
  */
 record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
     implements ServerInterceptor {
@@ -92,7 +94,9 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     String action = method.getFullMethodName();
     Rule rule = RULES.get(action);
-    if (rule == PUBLIC || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+    if (rule == PUBLIC
+        || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())) {
       return next.startCall(call, headers);
     }
     Caller caller = CallerInterceptor.caller();

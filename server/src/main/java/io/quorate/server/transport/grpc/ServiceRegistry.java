@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -50,6 +51,7 @@ final class ServiceRegistry extends HandlerRegistry {
                 KvGrpc.getServiceDescriptor(),
                 AuthGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
+                LogShippingGrpc.getServiceDescriptor(),
                 NodeGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .collect(

@@ -48,14 +48,14 @@ public final class SnapshotService extends SnapshotsGrpc.SnapshotsImplBase imple
 
   @Override
   public void read(CheckpointReadRequest request, StreamObserver<CheckpointChunk> chunks) {
-    if (!rejectIfForMember(request.getCheckpointId(), chunks)) {
+    if (!rejectIfForFullSync(request.getCheckpointId(), chunks)) {
       endpoints.read(request, chunks);
     }
   }
 
   @Override
   public void close(CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
-    if (!rejectIfForMember(request.getCheckpointId(), reply)) {
+    if (!rejectIfForFullSync(request.getCheckpointId(), reply)) {
       endpoints.close(request, reply);
     }
   }
@@ -66,13 +66,13 @@ public final class SnapshotService extends SnapshotsGrpc.SnapshotsImplBase imple
     endpoints.close();
   }
 
-  private boolean rejectIfForMember(String id, StreamObserver<?> reply) {
-    boolean forMember = checkpoints.isRetainedForMember(id);
-    if (forMember) {
+  private boolean rejectIfForFullSync(String id, StreamObserver<?> reply) {
+    boolean forFullSync = checkpoints.isRetainedForFullSync(id);
+    if (forFullSync) {
       reply.onError(
           SnapshotRpcErrorCodec.toWire(
-              RequestException.refused("checkpoint " + id + " belongs to a member's full sync")));
+              RequestException.refused("checkpoint " + id + " belongs to a full sync")));
     }
-    return forMember;
+    return forFullSync;
   }
 }

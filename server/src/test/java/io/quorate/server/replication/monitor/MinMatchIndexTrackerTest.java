@@ -6,6 +6,7 @@ import io.quorate.server.transport.peer.FakeGroup;
 import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,7 @@ class MinMatchIndexTrackerTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(3);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final MinMatchIndexTracker minMatchIndex =
-      new MinMatchIndexTracker(group, () -> 7, transport, nanos::get);
+      new MinMatchIndexTracker(group, () -> 7, () -> OptionalLong.of(4), transport, nanos::get);
 
   @Test
   void theLeaderSendsTheIndexToAllFollowers() {
@@ -29,6 +30,8 @@ class MinMatchIndexTrackerTest {
             .toList());
     assertEquals(
         7, transport.notifications.getLast().notification().getMinMatchIndex().getMatchIndex());
+    assertEquals(
+        4, transport.notifications.getLast().notification().getMinMatchIndex().getShippedIndex());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.quorate.server.transport.peer.FakeGroup;
 import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,7 @@ class ProgressReporterTest {
           () -> 7,
           () -> false,
           Optional::empty,
+          OptionalLong::empty,
           transport,
           Duration.ofSeconds(5),
           nanos::get);

@@ -54,12 +54,15 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
    * @param minMatchIndex the highest index that every member has stored, or -1 if unknown
    * @param operationLimitIndex the highest index that can be purged while retaining the configured
    *     number of operations, or -1 if unknown
+   * @param heldIndex the index after which mirrors or the archive need the entries; only {@link
+   *     #keepBytes} limits those
    */
   long purgeUpTo(
       List<LogSegmentFile> segments,
       long durableIndex,
       long minMatchIndex,
       long operationLimitIndex,
+      long heldIndex,
       Instant now) {
     long bytes = segments.stream().mapToLong(LogSegmentFile::sizeBytes).sum();
     long purge = NOTHING;
@@ -69,9 +72,11 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
       }
       long end = segment.end().getAsLong();
       boolean exceedsRetention =
-          end <= operationLimitIndex
-              || bytes > (end <= minMatchIndex ? minKeepBytes : keepBytes)
-              || segment.modified().plus(keepTime).isBefore(now);
+          end > heldIndex
+              ? bytes > keepBytes
+              : end <= operationLimitIndex
+                  || bytes > (end <= minMatchIndex ? minKeepBytes : keepBytes)
+                  || segment.modified().plus(keepTime).isBefore(now);
       if (end >= durableIndex || !exceedsRetention) {
         break;
       }

@@ -30,7 +30,7 @@ public final class RaftLogDiskUsage {
    * Returns the index up to which the log may be purged, according to {@link
    * LogRetention#purgeUpTo}.
    */
-  public long purgeableIndex(long durableIndex, long operationLimitIndex) {
+  public long purgeableIndex(long durableIndex, long operationLimitIndex, long heldIndex) {
     try {
       return retention
           .get()
@@ -39,6 +39,7 @@ public final class RaftLogDiskUsage {
               durableIndex,
               minMatchIndex.getAsLong(),
               operationLimitIndex,
+              heldIndex,
               Instant.now());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -69,15 +69,19 @@ class LogRetentionTest {
       long expected,
       String description) {
     LogRetention retention = new LogRetention(bytes, 2000, Duration.ofMinutes(minutes));
-    assertEquals(expected, retention.purgeUpTo(LOG, durable, minMatchIndex, -1, NOW), description);
+    assertEquals(
+        expected,
+        retention.purgeUpTo(LOG, durable, minMatchIndex, -1, Long.MAX_VALUE, NOW),
+        description);
   }
 
   @Test
   void purgesWholeSegmentsBeyondTheOperationLimit() {
     LogRetention generous = new LogRetention(10_000, 10_000, Duration.ofDays(1));
-    assertEquals(LogRetention.NOTHING, generous.purgeUpTo(LOG, 349, -1, 98, NOW));
-    assertEquals(99, generous.purgeUpTo(LOG, 349, -1, 198, NOW));
-    assertEquals(199, generous.purgeUpTo(LOG, 250, -1, 349, NOW), "durable only up to 250");
+    assertEquals(LogRetention.NOTHING, generous.purgeUpTo(LOG, 349, -1, 98, Long.MAX_VALUE, NOW));
+    assertEquals(99, generous.purgeUpTo(LOG, 349, -1, 198, Long.MAX_VALUE, NOW));
+    assertEquals(
+        199, generous.purgeUpTo(LOG, 250, -1, 349, Long.MAX_VALUE, NOW), "durable only up to 250");
   }
 
   @Test
@@ -100,7 +104,8 @@ class LogRetentionTest {
   void anEmptyLogHasNothingToPurge() {
     assertEquals(
         LogRetention.NOTHING,
-        new LogRetention(0, 0, Duration.ZERO).purgeUpTo(List.of(), 10, 10, 10, NOW));
+        new LogRetention(0, 0, Duration.ZERO)
+            .purgeUpTo(List.of(), 10, 10, 10, Long.MAX_VALUE, NOW));
   }
 
   @Test

@@ -1,0 +1,148 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.internal.v1.TailReadIndexReply;
+import io.quorate.proto.internal.v1.UpstreamInfo;
+import io.quorate.proto.internal.v1.UpstreamNode;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.TopologySource;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.RetainedLog;
+import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
+import io.quorate.server.request.read.ReadService;
+import io.quorate.server.shipping.LogShipper;
+import io.quorate.server.shipping.MirrorTracker;
+import io.quorate.server.shipping.Upstream;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.transport.peer.GrpcPeerStatusClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Makes a member the upstream of mirrors, and learns about the mirrors of the other members. */
+final class GroupShipping implements Upstream {
+  private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+
+  final LogShipper shipper;
+  final TopologySource topology;
+
+  private final GroupCoreComponents core;
+  private final ReadService reader;
+  private final ClusterApi cluster;
+  private final MirrorTracker mirrors;
+
+  GroupShipping(
+      GroupCoreComponents core,
+      ReadService reader,
+      ClusterApi cluster,
+      ReplicaStatusPublisher replicas) {
+    this.core = core;
+    this.reader = reader;
+    this.cluster = cluster;
+    this.mirrors = new MirrorTracker(core.holds, System::nanoTime);
+    this.topology =
+        new GroupTopologySource(
+            core.replicator,
+            replicas,
+            mirrors,
+            core.config.node().region(),
+            core.config.reads().weight());
+    this.shipper = core.resources.add(new LogShipper(this, mirrors));
+    core.statusFields.add(
+        status -> status.addAllMirrors(mirrors.mirrors()).setMirrorBytesSent(shipper.bytesSent()));
+    core.metrics.logShipping(shipper::bytesSent, shipper::connectedMirrors);
+  }
+
+  void start() {
+    core.resources.add(new PeriodicTask("quorate-mirrors", DISCOVERY_INTERVAL, this::discover));
+  }
+
+  /**
+   * Asks the other members for their mirrors. Every mirror has a retention hold, so a cluster
+   * without holds sends no requests.
+   */
+  private void discover() {
+    List<String> peers =
+        core.witness || core.holds.minIndex().isEmpty()
+            ? List.of()
+            : List.copyOf(core.replicator.otherMemberIds());
+    var client = new GrpcPeerStatusClient(core.peerConnections);
+    List<CompletableFuture<List<MirrorStatus>>> responses =
+        peers.stream()
+            .map(
+                peer ->
+                    client
+                        .fetchStatus(peer, STATUS_TIMEOUT)
+                        .thenApply(NodeStatus::getMirrorsList)
+                        .exceptionally(_ -> List.of()))
+            .toList();
+    mirrors.onReportedElsewhere(responses.stream().flatMap(it -> it.join().stream()).toList());
+  }
+
+  @Override
+  public LocalState state() {
+    return core.state;
+  }
+
+  @Override
+  public RetainedLog log() {
+    return core.replicator.log();
+  }
+
+  @Override
+  public UpstreamInfo info() {
+    return UpstreamInfo.newBuilder()
+        .setCluster(core.config.cluster())
+        .setGroupId(core.replicator.groupId())
+        .addPath(
+            UpstreamNode.newBuilder()
+                .setNodeId(core.replicator.self())
+                .setName(core.node.profile().name())
+                .setAddress(core.node.profile().grpc())
+                .setMember(true))
+        .setTopology(topology.current())
+        .build();
+  }
+
+  @Override
+  public Optional<String> refusal() {
+    String name = core.node.profile().name();
+    if (core.witness) {
+      return Optional.of(
+          name + " is a witness, which stores no data; list another member in mirror.upstreams");
+    }
+    String halted = core.state.haltReason();
+    if (halted != null) {
+      return Optional.of(name + " has halted: " + halted);
+    }
+    return reader.areReadsBlocked()
+        ? Optional.of(name + " has not received the cluster's data yet")
+        : Optional.empty();
+  }
+
+  @Override
+  public CompletableFuture<TailReadIndexReply> readIndex(Consistency level, Deadline deadline) {
+    return reader
+        .readIndex(level == Consistency.EVENTUAL ? Consistency.BOUNDED : level, deadline)
+        .thenApply(
+            confirmed ->
+                TailReadIndexReply.newBuilder()
+                    .setTerm(confirmed.term())
+                    .setIndex(confirmed.index())
+                    .setConfirmedAgeMs(confirmed.ageMs(System.nanoTime()))
+                    .build());
+  }
+
+  @Override
+  public CompletableFuture<ClusterStatus> clusterStatus(StatusRequest request, Deadline deadline) {
+    return cluster.status(request, RequestContext.internal(deadline.remaining()));
+  }
+}
