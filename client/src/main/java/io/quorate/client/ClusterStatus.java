@@ -24,7 +24,9 @@ import java.util.Optional;
  *     uses plain consensus
  * @param replication the state of replication from the leader to the other nodes
  * @param backup the state of scheduled backups; empty if no reachable node has a backup schedule
- * @param nodes the status of each member
+ * @param nodes the status of each member; empty if the status comes from a file-based replica, or
+ *     from a mirror that cannot reach the cluster
+ * @param mirrors the mirrors that follow a member, directly or through other mirrors
  */
 public record ClusterStatus(
     String cluster,
@@ -39,7 +41,8 @@ public record ClusterStatus(
     Optional<WriteQuorum> writeQuorum,
     ReplicationStatus replication,
     Optional<Backup> backup,
-    List<NodeStatus> nodes) {
+    List<NodeStatus> nodes,
+    List<MirrorStatus> mirrors) {
   /**
    * Creates an instance, copying the lists.
    *
@@ -56,10 +59,12 @@ public record ClusterStatus(
    * @param replication the state of replication from the leader to the other nodes
    * @param backup the state of scheduled backups
    * @param nodes the status of each member
+   * @param mirrors the status of each mirror
    */
   public ClusterStatus {
     successors = List.copyOf(successors);
     nodes = List.copyOf(nodes);
+    mirrors = List.copyOf(mirrors);
   }
 
   /**

@@ -34,6 +34,8 @@ import java.util.OptionalLong;
  * @param clockOffset the node's wall clock minus the leader's, accurate to half a round trip; empty
  *     if unknown
  * @param security the node's TLS and access control state; empty if the node is unreachable
+ * @param mirror the state of the node as a mirror; present only in the result of {@link
+ *     Admin#localStatus} for a mirror
  */
 public record NodeStatus(
     String name,
@@ -52,7 +54,8 @@ public record NodeStatus(
     Progress progress,
     Traffic traffic,
     Optional<Duration> clockOffset,
-    Optional<Security> security) {
+    Optional<Security> security,
+    Optional<MirrorStatus> mirror) {
   /** {@return the address on which the node serves clients, {@code host:port}} */
   public String address() {
     return addresses.grpc();
@@ -79,6 +82,8 @@ public record NodeStatus(
     LEARNER,
     /** The node votes and stores the log, but does not store keys or documents. */
     WITNESS,
+    /** The node is a read-only copy that is not a member; see {@link NodeStatus#mirror}. */
+    MIRROR,
     /** The node is unreachable or is not an active member. */
     NONE,
     /** The server reported a value that this client does not recognize. */

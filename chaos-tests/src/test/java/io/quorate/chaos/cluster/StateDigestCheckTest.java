@@ -83,6 +83,7 @@ class StateDigestCheckTest {
             ReplicaState.CONNECTED, ReplicationLag.ZERO, Optional.empty(), Optional.empty(), true),
         new NodeStatus.Traffic(OptionalLong.empty(), 0, 0, 0, OptionalLong.empty()),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

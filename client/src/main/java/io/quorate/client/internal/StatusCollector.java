@@ -3,17 +3,20 @@ package io.quorate.client.internal;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Queries all nodes for the cluster status in parallel and merges their views. Blocks the calling
@@ -29,7 +32,8 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(2500);
 
   private static final Comparator<ClusterStatus> BY_AUTHORITY =
-      Comparator.comparingLong(ClusterStatus::getEpoch)
+      Comparator.comparing((ClusterStatus view) -> view.getNodesCount() > 0)
+          .thenComparingLong(ClusterStatus::getEpoch)
           .thenComparing(view -> !view.getLeader().isEmpty())
           .thenComparingLong(ClusterStatus::getTerm)
           .thenComparing(StatusCollector::isFromLeader)
@@ -119,7 +123,33 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
         }
       }
     }
-    return merged.addAllWarnings(warnings).build();
+    return merged
+        .clearMirrors()
+        .addAllMirrors(mirrors(best, byNode.values()))
+        .addAllWarnings(warnings)
+        .build();
+  }
+
+  /**
+   * Returns the mirrors of the best report, completed with those that only other nodes can reach.
+   * In particular, a mirror that is cut off from the cluster still reports its own staleness.
+   */
+  private static Collection<MirrorStatus> mirrors(
+      ClusterStatus best, Collection<ClusterStatus> views) {
+    var byId = new LinkedHashMap<String, MirrorStatus>();
+    Stream.concat(Stream.of(best), views.stream())
+        .flatMap(view -> view.getMirrorsList().stream())
+        .forEach(
+            mirror ->
+                byId.merge(
+                    mirror.getNodeId(),
+                    mirror,
+                    (first, other) -> isLost(first) && !isLost(other) ? other : first));
+    return byId.values();
+  }
+
+  private static boolean isLost(MirrorStatus mirror) {
+    return mirror.getState().equals("unreachable");
   }
 
   private static Optional<String> unreachableFromPeers(

@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
+import io.quorate.client.MirrorStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;
 import io.quorate.client.ReplicationLag;
@@ -55,7 +56,38 @@ public final class StatusDecoder {
             : Optional.empty(),
         replication(status, nodes),
         status.hasBackup() ? Optional.of(backup(status.getBackup())) : Optional.empty(),
-        nodes);
+        nodes,
+        status.getMirrorsList().stream().map(StatusDecoder::mirror).toList());
+  }
+
+  static MirrorStatus mirror(io.quorate.proto.v1.MirrorStatus mirror) {
+    return new MirrorStatus(
+        mirror.getName(),
+        mirror.getNodeId(),
+        mirror.getAddress(),
+        text(mirror.getHttp()),
+        text(mirror.getRegion()),
+        text(mirror.getUpstream())
+            .map(name -> new MirrorStatus.Upstream(name, mirror.getUpstreamId())),
+        text(mirror.getRepository()),
+        constant(mirror.getState(), MirrorStatus.State.UNKNOWN),
+        text(mirror.getReason()),
+        new MirrorStatus.Position(
+            mirror.getTerm(),
+            mirror.getAppliedIndex(),
+            text(mirror.getDigest()),
+            instant(mirror.getLastEntryMs())),
+        new ReplicationLag(
+            count(mirror.hasLagEntries(), mirror.getLagEntries()),
+            OptionalLong.empty(),
+            OptionalLong.empty(),
+            duration(mirror.hasLagMs(), mirror.getLagMs())),
+        duration(mirror.hasStalenessMs(), mirror.getStalenessMs()),
+        mirror.getServesReads(),
+        mirror.getReadWeight(),
+        mirror.getBytesReceived(),
+        mirror.getFullSyncs(),
+        text(mirror.getVersion()));
   }
 
   private static ClusterStatus.Unreplicated unreplicated(UnreplicatedWrites risk) {
@@ -148,7 +180,8 @@ public final class StatusDecoder {
         node.hasClockOffsetMs()
             ? Optional.of(Duration.ofMillis(node.getClockOffsetMs()))
             : Optional.empty(),
-        node.hasSecurity() ? Optional.of(security(node.getSecurity())) : Optional.empty());
+        node.hasSecurity() ? Optional.of(security(node.getSecurity())) : Optional.empty(),
+        node.hasMirror() ? Optional.of(mirror(node.getMirror())) : Optional.empty());
   }
 
   private static NodeStatus.Security security(SecurityStatus security) {

@@ -3,6 +3,8 @@ package io.quorate.client.internal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.NodeStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +28,19 @@ class StatusCollectorTest {
             "n1 still acts as the leader, in epoch 1, and accepts writes that may be lost; stop"
                 + " it"),
         merged.getWarningsList());
+  }
+
+  @Test
+  void aMirrorThatIsCutOffReportsItsOwnState() {
+    var mirror = MirrorStatus.newBuilder().setName("m1").setNodeId("id-m1");
+    var own = view("m1", "", 1, "g").toBuilder().setTerm(9).addMirrors(mirror.setState("disconnected"));
+    var member =
+        view("n1", "", 1, "g").toBuilder()
+            .addNodes(NodeStatus.newBuilder().setId("n1"))
+            .addMirrors(mirror.setState("unreachable"));
+    var merged = StatusCollector.merge(List.of(own.build(), member.build()));
+    assertEquals(member.getNodesList(), merged.getNodesList());
+    assertEquals(own.getMirrorsList(), merged.getMirrorsList());
   }
 
   @Test
