@@ -5,6 +5,7 @@ import io.quorate.cli.bench.BenchCommand;
 import io.quorate.cli.cluster.ElectionCommand;
 import io.quorate.cli.cluster.FailoverCommand;
 import io.quorate.cli.cluster.LeaderCommand;
+import io.quorate.cli.cluster.MirrorCommand;
 import io.quorate.cli.cluster.NodeCommand;
 import io.quorate.cli.cluster.StatusCommand;
 import io.quorate.cli.cluster.SwitchoverCommand;
@@ -69,6 +70,7 @@ final class SubcommandRegistry {
     ALL.put("election", ElectionCommand::new);
     ALL.put("node", NodeCommand::new);
     ALL.put("replication", ReplicationCommand::new);
+    ALL.put("mirror", MirrorCommand::new);
     ALL.put("scrub", ScrubCommand::new);
     ALL.put("recover", RecoverCommand::new);
     ALL.put("rollback", RollbackCommand::new);

@@ -23,6 +23,7 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
+import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
@@ -68,6 +69,8 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private int okToStopRejections;
   private volatile boolean ignoresDrains;
   private volatile long drainTimeoutMs;
+  private boolean hideMembers;
+  private final List<MirrorStatus> mirrors = new ArrayList<>();
   private final List<Election> elections = new ArrayList<>();
 
   FakeAdmin(FakeCluster cluster) {
@@ -146,6 +149,17 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     region = name;
   }
 
+  /** Adds a mirror to the cluster status. */
+  public synchronized void addMirror(MirrorStatus.Builder mirror) {
+    mirrors.add(mirror.build());
+  }
+
+  /** Reports the status as a mirror does when it cannot reach the cluster. */
+  public synchronized void hideMembers() {
+    loseQuorum();
+    hideMembers = true;
+  }
+
   /** Gives a node the read weight 0. */
   public synchronized void makeStandby(String node) {
     standby = node;
@@ -220,7 +234,8 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setDataBytes(3 << 19)
               .setVersion("0.1.0"));
     }
-    respond(reply, ClusterStatusSummarizer.addTo(status).build());
+    if (hideMembers) status.clearNodes();
+    respond(reply, ClusterStatusSummarizer.addTo(status.addAllMirrors(mirrors)).build());
   }
 
   private String replicaState(String node, String unreachable) {

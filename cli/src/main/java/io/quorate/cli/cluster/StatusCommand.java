@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
     description = {
       "Shows the leader, the role and lag of each node, and how many more failures the cluster can"
           + " tolerate.",
+      "Mirrors appear below their upstream, with their lag behind it and the age of their data.",
       "Queries every endpoint and reports any disagreement between them.",
       "Exits with 3 if the cluster does not accept writes or no node responds."
     },
@@ -34,7 +35,7 @@ public final class StatusCommand extends ClientCommand {
   @Option(
       names = "--check",
       description =
-          "Also exits with 3 if any node is unreachable or in a state other than running.")
+          "Also exits with 3 if any member is unreachable or in a state other than running.")
   private boolean check;
 
   @Option(names = "--watch", description = "Refreshes the status until interrupted.")

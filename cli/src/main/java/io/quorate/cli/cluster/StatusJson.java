@@ -33,7 +33,8 @@ final class StatusJson {
         .add("replication", status.writeQuorum().map(StatusJson::writeQuorum))
         .add("at_risk", health.unreplicated().map(StatusJson::unreplicated))
         .add("backup", status.backup().map(StatusJson::backup))
-        .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList());
+        .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList())
+        .add("mirrors", TopologyTree.mirrors(status).stream().map(MirrorFormatter::json).toList());
   }
 
   private static Json.Fields writeQuorum(ClusterStatus.WriteQuorum quorum) {

@@ -1,6 +1,7 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.client.ClusterStatus;
+import io.quorate.client.MirrorStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicationLag;
 import io.quorate.client.ReplicationMode;
@@ -8,14 +9,14 @@ import io.quorate.harness.text.Table;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /**
  * Formats the cluster status as text: a health summary, followed by the nodes as a tree with the
- * leader at its root.
+ * leader at its root. The lag of each node is relative to its parent in the tree.
  *
  * <pre>
  * cluster quorate   consensus, term 3, leader n1, commit 1042
@@ -28,22 +29,26 @@ import java.util.OptionalLong;
  * </pre>
  */
 final class StatusTable {
-  private static final int REGION_COLUMN = 4;
+  private static final List<String> COLUMNS =
+      List.of("NODE ROLE STATE ADDRESS REGION TERM APPLIED LAG STALENESS DATA VERSION".split(" ", -1));
 
   private StatusTable() {}
 
   static String of(ClusterStatus status) {
-    return "cluster %s   %s, %s, %s %s, commit %d%n%s%n%n%s%s"
+    return "cluster %s   %s%n%s%n%n%s%s"
         .formatted(
-            status.cluster(),
+            status.cluster(), leadership(status), health(status), nodes(status), reasons(status));
+  }
+
+  private static String leadership(ClusterStatus status) {
+    if (status.nodes().isEmpty()) return "no member reached; this is the view of a mirror";
+    return "%s, %s, %s %s, commit %d"
+        .formatted(
             mode(status),
             TermFormat.format(status.term()),
             status.mode() == ClusterStatus.Mode.CONSENSUS ? "leader" : "primary",
             status.leader().orElse("none"),
-            status.commitIndex(),
-            health(status),
-            nodes(status),
-            reasons(status));
+            status.commitIndex());
   }
 
   private static String mode(ClusterStatus status) {
@@ -100,47 +105,63 @@ final class StatusTable {
   }
 
   private static Table nodes(ClusterStatus status) {
-    var sorted = sorted(status);
-    var hasRegions = sorted.stream().anyMatch(node -> node.region().isPresent());
-    var heading =
-        new ArrayList<>(
-            List.of(
-                "NODE", "ROLE", "STATE", "ADDRESS", "TERM", "APPLIED", "LAG", "DATA", "VERSION"));
-    if (hasRegions) heading.add(REGION_COLUMN, "REGION");
-    var table = new Table(heading.toArray(String[]::new));
-    for (var node : sorted) {
-      var isLeader = status.isLeader(node.name());
-      var branch = node.equals(sorted.getLast()) ? "└─ " : "├─ ";
-      var reachable = node.reachable();
-      var row =
-          new ArrayList<Object>(
-              List.of(
-                  status.leader().isPresent() && !isLeader ? branch + node.name() : node.name(),
-                  reachable ? NodeFormatter.role(status, node) : "-",
-                  reachable ? node.state() : NodeStatus.State.UNREACHABLE,
-                  node.address(),
-                  reachable ? TermFormat.formatCell(node.raft().term()) : "-",
-                  reachable ? node.raft().appliedIndex() : "-",
-                  reachable && !isLeader ? lag(node.progress().lag()) : "-",
-                  reachable ? size(node.storage().bytes()) : "-",
-                  node.version().orElse("-")));
-      if (hasRegions) row.add(REGION_COLUMN, node.region().orElse("-"));
-      table.row(row.toArray());
+    var hidden = new ArrayList<String>();
+    if (status.nodes().stream().allMatch(node -> node.region().isEmpty())
+        && status.mirrors().stream().allMatch(mirror -> mirror.region().isEmpty())) {
+      hidden.add("REGION");
+    }
+    if (status.mirrors().isEmpty()) hidden.add("STALENESS");
+    var table = new Table(visible(COLUMNS, hidden));
+    for (var row : TopologyTree.of(status)) {
+      var cells =
+          switch (row) {
+            case TopologyTree.MemberRow(var label, var node) -> cells(label, node, status);
+            case TopologyTree.MirrorRow(var label, var mirror) -> cells(label, mirror);
+          };
+      table.row((Object[]) visible(cells, hidden));
     }
     return table;
   }
 
-  // Sorts the leader first, then the other voters, then the non-voters.
-  private static List<NodeStatus> sorted(ClusterStatus status) {
-    return status.nodes().stream()
-        .sorted(
-            Comparator.comparing((NodeStatus node) -> !status.isLeader(node.name()))
-                .thenComparing(node -> !node.voter())
-                .thenComparing(NodeStatus::name))
-        .toList();
+  private static String[] visible(List<?> cells, List<String> hiddenColumns) {
+    return IntStream.range(0, COLUMNS.size())
+        .filter(column -> !hiddenColumns.contains(COLUMNS.get(column)))
+        .mapToObj(column -> String.valueOf(cells.get(column)))
+        .toArray(String[]::new);
   }
 
-  private static String lag(ReplicationLag lag) {
+  private static List<Object> cells(String label, NodeStatus node, ClusterStatus status) {
+    var reachable = node.reachable();
+    return List.of(
+        label,
+        reachable ? NodeFormatter.role(status, node) : "-",
+        reachable ? node.state() : NodeStatus.State.UNREACHABLE,
+        node.address(),
+        node.region().orElse("-"),
+        reachable ? TermFormat.formatCell(node.raft().term()) : "-",
+        reachable ? node.raft().appliedIndex() : "-",
+        reachable && !status.isLeader(node.name()) ? lag(node.progress().lag()) : "-",
+        "-",
+        reachable ? size(node.storage().bytes()) : "-",
+        node.version().orElse("-"));
+  }
+
+  private static List<Object> cells(String label, MirrorStatus mirror) {
+    return List.of(
+        label,
+        NodeStatus.Role.MIRROR,
+        mirror.state(),
+        mirror.address(),
+        mirror.region().orElse("-"),
+        TermFormat.formatCell(mirror.position().term()),
+        mirror.position().index(),
+        MirrorFormatter.lag(mirror),
+        MirrorFormatter.staleness(mirror),
+        "-",
+        mirror.version().orElse("-"));
+  }
+
+  static String lag(ReplicationLag lag) {
     if (lag.entries().isEmpty()) return "?";
     return lag.entries().getAsLong()
         + lag.time()
@@ -197,6 +218,7 @@ final class StatusTable {
     for (var node : status.nodes()) {
       node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));
     }
+    text.append(MirrorFormatter.notes(status.mirrors()));
     return text.isEmpty() ? "" : "\n" + text;
   }
 }

@@ -1,0 +1,48 @@
+package io.quorate.cli.cluster;
+
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.client.MirrorStatus;
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.Table;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** Implements {@code quorate mirror list}. */
+@Command(
+    name = "list",
+    description = {
+      "Lists the mirrors, with their upstream, lag and staleness.",
+      "LAG is the number of entries, and the time, by which a mirror trails its upstream."
+          + " STALENESS is an upper bound on the age of its data, measured from the leader.",
+      "If no member is reachable, use --endpoints to query a mirror."
+    },
+    footer = {"", "Examples:", "  quorate mirror list", "  quorate mirror list -o json"})
+final class MirrorListCommand extends ClientCommand {
+  @Override
+  protected int run(QuorateClient client) {
+    var mirrors = TopologyTree.mirrors(client.admin().statusFromAllEndpoints());
+    if (output().json()) output().document(mirrors.stream().map(MirrorFormatter::json).toList());
+    else if (mirrors.isEmpty()) output().line("The cluster has no mirrors.");
+    else output().text(text(mirrors));
+    return ExitCode.OK;
+  }
+
+  private static String text(List<MirrorStatus> mirrors) {
+    var table =
+        new Table("MIRROR", "ADDRESS", "REGION", "UPSTREAM", "STATE", "APPLIED", "LAG", "STALENESS");
+    for (var mirror : mirrors) {
+      table.row(
+          mirror.name(),
+          mirror.address(),
+          mirror.region().orElse("-"),
+          mirror.upstream().map(MirrorStatus.Upstream::name).orElse("-"),
+          mirror.state(),
+          mirror.position().index(),
+          MirrorFormatter.lag(mirror),
+          MirrorFormatter.staleness(mirror));
+    }
+    var notes = MirrorFormatter.notes(mirrors);
+    return table + (notes.isEmpty() ? "" : "\n" + notes);
+  }
+}

@@ -1,0 +1,96 @@
+package io.quorate.cli.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.FakeCluster;
+import io.quorate.proto.v1.MirrorStatus;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class MirrorStatusTest {
+  private final FakeCluster cluster = new FakeCluster();
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  private static MirrorStatus.Builder mirror(String name, String upstream) {
+    return MirrorStatus.newBuilder()
+        .setName(name)
+        .setNodeId("id-" + name)
+        .setAddress(name + ":7400")
+        .setUpstream(upstream)
+        .setUpstreamId("id-" + upstream.replaceFirst("^n", ""))
+        .setState("following")
+        .setTerm(3)
+        .setAppliedIndex(40)
+        .setLagEntries(2)
+        .setLagMs(81)
+        .setStalenessMs(130);
+  }
+
+  /** Returns the first column of the table that {@code status} prints. */
+  private static List<String> tree(String out) {
+    return out.lines()
+        .dropWhile(line -> !line.startsWith("NODE"))
+        .skip(1)
+        .takeWhile(line -> !line.isEmpty())
+        .map(line -> line.replaceFirst("(\\w+) .*", "$1"))
+        .toList();
+  }
+
+  @Test
+  void statusDrawsEachMirrorBelowItsUpstream() {
+    cluster.admin().addMirror(mirror("m2", "m1").setRegion("eu-west"));
+    cluster.admin().addMirror(mirror("m1", "n2"));
+    cluster.admin().addMirror(mirror("m3", "n1"));
+    var out = cluster.run("status").out();
+    assertEquals(
+        List.of("n1", "├─ n2", "│  └─ m1", "│     └─ m2", "├─ n3", "└─ m3"), tree(out), out);
+    assertTrue(out.matches("(?s).*REGION .* LAG +STALENESS .*"), out);
+    assertTrue(
+        out.matches("(?s).*m2 +mirror +following +m2:7400 +eu-west +3 +40 +2, 81ms +130ms .*"), out);
+  }
+
+  @Test
+  void statusShowsMirrorsWhoseOutdatedReportsFormALoop() {
+    cluster.admin().addMirror(mirror("m1", "m2"));
+    cluster.admin().addMirror(mirror("m2", "m1"));
+    var out = cluster.run("status").out();
+    assertEquals(List.of("n1", "├─ n2", "└─ n3", "m1", "└─ m2"), tree(out), out);
+  }
+
+  @Test
+  void statusShowsTheViewOfAMirrorThatIsCutOff() {
+    cluster.admin().hideMembers();
+    cluster.admin().addMirror(mirror("m1", "m2"));
+    var cutOff = mirror("m2", "n2").setState("disconnected").setReason("n2 is down");
+    cluster.admin().addMirror(cutOff.setStalenessMs(125_000));
+    var status = cluster.run("status");
+    assertEquals(ExitCode.UNHEALTHY, status.code(), status::toString);
+    assertEquals(List.of("m2", "└─ m1"), tree(status.out()), status::toString);
+    assertTrue(status.out().matches("(?s).* 40 +- +2m05s .*m2: n2 is down.*"), status::toString);
+    assertEquals(ExitCode.OK, cluster.run("mirror", "list").code());
+  }
+
+  @Test
+  void listsMirrorsAsTextAndJson() {
+    assertEquals("The cluster has no mirrors.\n", cluster.run("mirror", "list").out());
+    assertEquals("[]\n", cluster.run("mirror", "list", "-o", "json").out());
+    cluster.admin().addMirror(mirror("m1", "n2").setRegion("eu-west"));
+    assertEquals(
+        """
+        MIRROR  ADDRESS  REGION   UPSTREAM  STATE      APPLIED  LAG      STALENESS
+        m1      m1:7400  eu-west  n2        following  40       2, 81ms  130ms
+        """,
+        cluster.run("mirror", "list").out());
+    var json = cluster.run("mirror", "list", "-o", "json").out().strip();
+    assertTrue(json.contains("\"upstream\":\"n2\""), json);
+    assertTrue(json.contains("\"lag_entries\":2,\"lag_ms\":81,\"staleness_ms\":130"), json);
+    assertTrue(cluster.run("status", "-o", "json").out().contains("\"mirrors\":" + json));
+  }
+}
