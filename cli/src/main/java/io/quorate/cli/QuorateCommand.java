@@ -211,7 +211,8 @@ public final class QuorateCommand extends CommandGroup {
     try {
       return ClusterFile.load(dataDirectory())
           .filter(ClusterFile::tls)
-          .filter(file -> data != null || file.nodes().stream().anyMatch(node -> node.pid() != 0));
+          .filter(
+              file -> data != null || file.allNodes().stream().anyMatch(node -> node.pid() != 0));
     } catch (IOException e) {
       throw CommandFailure.failed("cannot read the cluster in " + dataDirectory() + ": " + e);
     }

@@ -33,7 +33,8 @@ final class MirrorFormatter {
     for (var mirror : mirrors) {
       mirror
           .repository()
-          .ifPresent(path -> text.append(mirror.name() + " is a file-based replica of " + path + "\n"));
+          .ifPresent(
+              path -> text.append(mirror.name() + " is a file-based replica of " + path + "\n"));
       mirror.reason().ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
     }
     return text.toString();

@@ -30,7 +30,8 @@ final class MirrorListCommand extends ClientCommand {
 
   private static String text(List<MirrorStatus> mirrors) {
     var table =
-        new Table("MIRROR", "ADDRESS", "REGION", "UPSTREAM", "STATE", "APPLIED", "LAG", "STALENESS");
+        new Table(
+            "MIRROR", "ADDRESS", "REGION", "UPSTREAM", "STATE", "APPLIED", "LAG", "STALENESS");
     for (var mirror : mirrors) {
       table.row(
           mirror.name(),

@@ -30,7 +30,8 @@ import java.util.stream.IntStream;
  */
 final class StatusTable {
   private static final List<String> COLUMNS =
-      List.of("NODE ROLE STATE ADDRESS REGION TERM APPLIED LAG STALENESS DATA VERSION".split(" ", -1));
+      List.of(
+          "NODE ROLE STATE ADDRESS REGION TERM APPLIED LAG STALENESS DATA VERSION".split(" ", -1));
 
   private StatusTable() {}
 

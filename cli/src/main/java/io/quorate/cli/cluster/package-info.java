@@ -1,6 +1,6 @@
 /**
- * Commands that inspect and manage the cluster: status, leadership, election history,
- * membership and mirrors.
+ * Commands that inspect and manage the cluster: status, leadership, election history, membership
+ * and mirrors.
  */
 @NullMarked
 package io.quorate.cli.cluster;

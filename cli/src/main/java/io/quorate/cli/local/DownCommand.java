@@ -34,7 +34,7 @@ public final class DownCommand extends Subcommand {
   @Override
   public Integer call() throws Exception {
     var cluster = LocalCluster.open(root().dataDirectory(), terminal().environment());
-    var outcomes = cluster.stop(cluster.file().nodes(), grace);
+    var outcomes = cluster.stop(cluster.file().allNodes(), grace);
     if (wipe) cluster.wipe();
     if (output().json()) {
       var nodes =

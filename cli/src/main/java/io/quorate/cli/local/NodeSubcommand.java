@@ -9,7 +9,9 @@ import picocli.CommandLine.Parameters;
 
 /** The base class of the commands that act on the process of one local node. */
 abstract class NodeSubcommand extends Subcommand {
-  @Parameters(paramLabel = "NODE", description = "Name of the node, such as n1.")
+  @Parameters(
+      paramLabel = "NODE",
+      description = "Name of the node, such as n1, or of a mirror, such as m1.")
   private String name = "";
 
   /** Performs the command's action and returns the resulting state of the node. */

@@ -5,15 +5,11 @@ import io.quorate.cli.Subcommand;
 import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
 import io.quorate.cli.output.PluralFormatter;
-import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.ClusterLock;
 import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeProcess;
-import io.quorate.harness.text.CliCommandName;
-import io.quorate.json.Json;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.config.IntendedRole;
@@ -37,17 +33,24 @@ import picocli.CommandLine.Option;
     description = {
       "Starts a local cluster as background processes and waits until it accepts writes.",
       "Each node uses three consecutive ports (gRPC, Raft, HTTP). Node n1 starts at the base port,"
-          + " n2 at the base port + 10, and so on.",
+          + " n2 at the base port + 10, and so on. Mirrors use the ports after those of the"
+          + " members.",
       "With --tls, creates a CA and certificates in DIR/tls, and the nodes require TLS and enforce"
           + " access control. Commands that address this cluster then authenticate as the user"
           + " admin.",
       "If the cluster already exists, starts any stopped nodes. The default --timeout is 60s."
     },
-    footer = {"", "Examples:", "  quorate up --nodes 3 --learners 1", "  quorate up --tls"})
+    footer = {
+      "",
+      "Examples:",
+      "  quorate up --nodes 3 --learners 1",
+      "  quorate up --mirrors 2",
+      "  quorate up --tls"
+    })
 public final class UpCommand extends Subcommand {
   private static final List<String> MODES = List.of("consensus", ClusterFile.PRIMARY_REPLICA);
   private static final int DEFAULT_NODES = 3;
-  private static final int DEFAULT_BASE_PORT = 7400;
+  static final int DEFAULT_BASE_PORT = 7400;
   private static final int MAX_NODES = 31;
 
   /** Matches the settings that have a different value on each node. */
@@ -60,7 +63,8 @@ public final class UpCommand extends Subcommand {
    * separate cluster.
    */
   private static final Pattern TOPOLOGY_SETTINGS =
-      Pattern.compile("members|replication\\.(role|primary_address)");
+      Pattern.compile(
+          "members|replication\\.(role|primary_address)|mirror\\.(upstreams|repository)");
 
   private static final String CLUSTER = "cluster";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
@@ -78,6 +82,15 @@ public final class UpCommand extends Subcommand {
       paramLabel = "N",
       description = "Number of non-voting members (default: 0).")
   private @Nullable Integer learners;
+
+  @Option(
+      names = "--mirrors",
+      paramLabel = "N",
+      description =
+          "Number of mirrors, which are read-only nodes that are not members (default: 0). They"
+              + " form a chain: m1 follows a member, m2 follows m1, and so on. Can be increased"
+              + " for an existing cluster.")
+  private @Nullable Integer mirrors;
 
   @Option(
       names = "--witness",
@@ -144,7 +157,8 @@ public final class UpCommand extends Subcommand {
       cluster = configure();
     }
     cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
-    report(cluster, Duration.ofNanos(System.nanoTime() - startedAt));
+    new UpReport(cluster.file(), output(), root().hasDataOption())
+        .print(Duration.ofNanos(System.nanoTime() - startedAt));
     return ExitCode.OK;
   }
 
@@ -156,10 +170,12 @@ public final class UpCommand extends Subcommand {
           "--restore creates a new cluster, but %s already contains one; use --data DIR to choose another directory"
               .formatted(root().dataDirectory()));
     }
-    var file = applyTls(existing.isPresent() ? reconfigure(existing.get()) : newCluster());
+    var file =
+        applyMirrors(applyTls(existing.isPresent() ? reconfigure(existing.get()) : newCluster()));
     var secured = existing.filter(before -> before.tls() != file.tls()).isPresent();
     var moved = existing.filter(before -> before.basePort() != file.basePort()).isPresent();
-    var changed = moved || secured || !settings.isEmpty() || !unset.isEmpty();
+    var extended = file.mirrors().size() > existing.map(old -> old.mirrors().size()).orElse(0);
+    var changed = moved || secured || extended || !settings.isEmpty() || !unset.isEmpty();
     if (changed) NodeConfigFile.check(file, terminal().environment());
     var cluster = new LocalCluster(terminal().environment(), file);
     cluster.requireFreePorts(cluster.stoppedNodes());
@@ -187,8 +203,24 @@ public final class UpCommand extends Subcommand {
     return secured;
   }
 
+  /** Applies {@code --mirrors}, which can add mirrors but never deletes one. */
+  private ClusterFile applyMirrors(ClusterFile file) {
+    if (mirrors == null) return file;
+    if (mirrors < 0 || mirrors > MAX_NODES)
+      throw usage("--mirrors must be between 0 and %d; found %d".formatted(MAX_NODES, mirrors));
+    if (mirrors < file.mirrors().size()) {
+      throw usage(
+          "the cluster in %s has %s, and `up` cannot remove any; stop one with `quorate kill %s`"
+              .formatted(
+                  file.directory(),
+                  PluralFormatter.of(file.mirrors().size(), "mirror"),
+                  file.mirrors().getLast().name()));
+    }
+    return requireValidPorts(file.withMirrors(mirrors));
+  }
+
   private static boolean isRunning(ClusterFile file) {
-    return file.nodes().stream().anyMatch(node -> NodeProcess.find(node).isPresent());
+    return file.allNodes().stream().anyMatch(node -> NodeProcess.find(node).isPresent());
   }
 
   private void restore(LocalCluster cluster, String repository) throws IOException {
@@ -342,80 +374,5 @@ public final class UpCommand extends Subcommand {
           "the cluster in %s was created with %s %d, not %d; use --data DIR to start another cluster in a different directory"
               .formatted(root().dataDirectory(), option, actual, requested));
     }
-  }
-
-  private void report(LocalCluster cluster, Duration elapsed) {
-    var file = cluster.file();
-    if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
-                  .add("endpoints", file.endpoints())
-                  .add("data_dir", file.directory().toString())
-                  .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
-                  .add("took_ms", elapsed.toMillis()));
-      return;
-    }
-    output().line("Ready after %.1f s.".formatted(elapsed.toMillis() / 1_000.0));
-    for (var node : file.nodes()) {
-      output()
-          .line(
-              "  %s  gRPC %s  HTTP %s  process %d%s"
-                  .formatted(
-                      node.name(),
-                      node.grpc(),
-                      file.httpUrl(node),
-                      node.pid(),
-                      // Do not label nodes as primary or replica, because a promotion may have
-                      // changed these roles.
-                      node.intended() == IntendedRole.WITNESS
-                              || (node.intended() == IntendedRole.LEARNER
-                                  && !file.mode().equals(ClusterFile.PRIMARY_REPLICA))
-                          ? "  " + node.intended().configName()
-                          : ""));
-    }
-    output().text(nextSteps(file));
-  }
-
-  private String nextSteps(ClusterFile file) {
-    var dataOption = root().hasDataOption() ? " --data " + file.directory() : "";
-    if (file.adminTls().isPresent()) return nextStepsWithTls(file, dataOption);
-    var exportLine =
-        file.basePort() == DEFAULT_BASE_PORT
-            ? ""
-            : "  export QUORATE_ENDPOINTS=" + String.join(",", file.endpoints()) + "\n";
-    return "Try next:\n"
-        + exportLine
-        + "  %s kv put user:1 Ada\n".formatted(CliCommandName.NAME)
-        + "  %s kv get user:1\n".formatted(CliCommandName.NAME)
-        + "  %s status\n".formatted(CliCommandName.NAME)
-        + "  %s kill n1".formatted(CliCommandName.NAME)
-        + dataOption
-        + "\n"
-        + "  %s down".formatted(CliCommandName.NAME)
-        + dataOption
-        + "\n";
-  }
-
-  private static String nextStepsWithTls(ClusterFile file, String dataOption) {
-    var tls = file.certificates();
-    return """
-    The certificates are in %3$s. These commands run as the user admin.
-    Try next:
-      %1$s kv put user:1 Ada%2$s
-      %1$s auth whoami%2$s
-      %1$s status%2$s
-      curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
-      %1$s down%2$s
-    """
-        .formatted(
-            CliCommandName.NAME,
-            dataOption,
-            tls.path(),
-            tls.ca(),
-            tls.certificate(CertificateDirectory.ADMIN),
-            tls.key(CertificateDirectory.ADMIN),
-            file.httpUrl(file.nodes().getFirst()));
   }
 }

@@ -53,7 +53,8 @@ class MirrorStatusTest {
         List.of("n1", "├─ n2", "│  └─ m1", "│     └─ m2", "├─ n3", "└─ m3"), tree(out), out);
     assertTrue(out.matches("(?s).*REGION .* LAG +STALENESS .*"), out);
     assertTrue(
-        out.matches("(?s).*m2 +mirror +following +m2:7400 +eu-west +3 +40 +2, 81ms +130ms .*"), out);
+        out.matches("(?s).*m2 +mirror +following +m2:7400 +eu-west +3 +40 +2, 81ms +130ms .*"),
+        out);
   }
 
   @Test

@@ -68,6 +68,7 @@ class LocalCommandsTest {
     "node.name=n7, node.name must be different on each node",
     "listen.base_port=7500, listen.base_port must be different on each node",
     "members=n1=127.0.0.1:7400, members is derived from the nodes",
+    "mirror.upstreams=127.0.0.1:7400, mirror.upstreams is derived from the nodes",
     "replication.role=primary, replication.role is derived from the nodes",
   })
   void anInvalidSettingChangesNothing(String setting, String expectedError) throws Exception {
@@ -84,6 +85,17 @@ class LocalCommandsTest {
     try (var files = Files.list(directory)) {
       assertEquals(List.of(directory.resolve("cluster.json")), files.toList());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, has 2 mirrors", "-1, between 0 and 31", "32, between 0 and 31"})
+  void rejectsAnInvalidNumberOfMirrors(int count, String expectedError) throws Exception {
+    var file = ClusterFile.of(directory, 1, 0, 7400, Map.of()).withMirrors(2);
+    file.save();
+    var ran = CliResult.of("up", "--data", directory.toString(), "--mirrors=" + count);
+    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
+    assertTrue(ran.err().contains(expectedError), ran::toString);
+    assertEquals(file, ClusterFile.load(directory).orElseThrow());
   }
 
   @Test
@@ -146,9 +158,9 @@ class LocalCommandsTest {
 
   @Test
   void wipeDeletesOnlyFilesCreatedByUp() throws Exception {
-    var file = ClusterFile.of(directory, 2, 0, 7400, Map.of());
+    var file = ClusterFile.of(directory, 2, 0, 7400, Map.of()).withMirrors(1);
     file.save();
-    for (var node : file.nodes()) {
+    for (var node : file.allNodes()) {
       Files.createDirectories(node.data());
       NodeConfigFile.write(file, node);
     }

@@ -33,7 +33,8 @@ class StatusCollectorTest {
   @Test
   void aMirrorThatIsCutOffReportsItsOwnState() {
     var mirror = MirrorStatus.newBuilder().setName("m1").setNodeId("id-m1");
-    var own = view("m1", "", 1, "g").toBuilder().setTerm(9).addMirrors(mirror.setState("disconnected"));
+    var own =
+        view("m1", "", 1, "g").toBuilder().setTerm(9).addMirrors(mirror.setState("disconnected"));
     var member =
         view("n1", "", 1, "g").toBuilder()
             .addNodes(NodeStatus.newBuilder().setId("n1"))

@@ -16,6 +16,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * omits are derived from the node addresses.
  *
  * @param settings the settings that apply to all nodes, by dotted configuration key
+ * @param nodes the members
+ * @param mirrors the mirrors, each of which follows the one before it; the first follows a member
  * @param tls whether the nodes use the generated certificates in {@link #certificates}
  */
 public record ClusterFile(
@@ -31,6 +35,7 @@ public record ClusterFile(
     int basePort,
     Map<String, String> settings,
     List<LocalNode> nodes,
+    List<LocalNode> mirrors,
     boolean tls) {
   public static final String PRIMARY_REPLICA = "primary-replica";
 
@@ -49,6 +54,7 @@ public record ClusterFile(
   public ClusterFile {
     settings = Map.copyOf(settings);
     nodes = List.copyOf(nodes);
+    mirrors = List.copyOf(mirrors);
   }
 
   /**
@@ -57,7 +63,7 @@ public record ClusterFile(
    */
   public static ClusterFile of(
       Path directory, int voters, int learners, int basePort, Map<String, String> settings) {
-    var cluster = new ClusterFile(directory, basePort, settings, List.of(), false);
+    var cluster = new ClusterFile(directory, basePort, settings, List.of(), List.of(), false);
     for (var i = 0; i < voters + learners; i++) {
       cluster = cluster.withAddedNode(i < voters ? IntendedRole.VOTER : IntendedRole.LEARNER);
     }
@@ -68,14 +74,32 @@ public record ClusterFile(
   public ClusterFile withAddedNode(IntendedRole intended) {
     var all = new ArrayList<>(nodes);
     var name = "n" + (nodes.size() + 1);
-    var port = basePort + PORT_STRIDE * nodes.size();
-    all.add(new LocalNode(name, intended, port, directory.resolve(name), 0, 0));
-    return new ClusterFile(directory, basePort, settings, all, tls);
+    all.add(newNode(name, intended, allNodes().size()));
+    return new ClusterFile(directory, basePort, settings, all, mirrors, tls);
+  }
+
+  /** Returns a copy whose chain of mirrors m1, m2 and so on is extended to the given length. */
+  public ClusterFile withMirrors(int count) {
+    var all = new ArrayList<>(mirrors);
+    while (all.size() < count) {
+      all.add(newNode("m" + (all.size() + 1), null, nodes.size() + all.size()));
+    }
+    return new ClusterFile(directory, basePort, settings, nodes, all, tls);
+  }
+
+  private LocalNode newNode(String name, @Nullable IntendedRole intended, int position) {
+    var port = basePort + PORT_STRIDE * position;
+    return new LocalNode(name, intended, port, directory.resolve(name), 0, 0);
+  }
+
+  /** Returns the members, followed by the mirrors. */
+  public List<LocalNode> allNodes() {
+    return Stream.concat(nodes.stream(), mirrors.stream()).toList();
   }
 
   /** Returns a copy whose nodes use generated certificates and enforce access control. */
   public ClusterFile withTls() {
-    return new ClusterFile(directory, basePort, settings, nodes, true);
+    return new ClusterFile(directory, basePort, settings, nodes, mirrors, true);
   }
 
   /** Returns the directory of the generated certificates, which exists only if {@link #tls}. */
@@ -109,11 +133,13 @@ public record ClusterFile(
         : Optional.empty();
   }
 
-  /** Returns whether all the given gRPC addresses are those of this cluster's nodes. */
+  /**
+   * Returns whether all the given gRPC addresses are those of this cluster's members or mirrors.
+   */
   public boolean owns(List<String> addresses) {
     return addresses.stream()
         .map(address -> address.replaceFirst("^localhost:", LocalNode.HOST + ":"))
-        .allMatch(endpoints()::contains);
+        .allMatch(allNodes().stream().map(LocalNode::grpc).toList()::contains);
   }
 
   /** Returns the base URL of a node's HTTP port. */
@@ -150,34 +176,44 @@ public record ClusterFile(
 
   /** Returns the highest port that any node listens on. */
   public int lastPort() {
-    return nodes.getLast().ports().getLast();
+    return allNodes().getLast().ports().getLast();
   }
 
+  /** Returns the gRPC addresses of the members. */
   public List<String> endpoints() {
     return nodes.stream().map(LocalNode::grpc).toList();
   }
 
   Optional<LocalNode> node(String name) {
-    return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
+    return allNodes().stream().filter(node -> node.name().equals(name)).findFirst();
   }
 
   public ClusterFile with(LocalNode changed) {
-    return new ClusterFile(
-        directory,
-        basePort,
-        settings,
-        nodes.stream().map(node -> node.name().equals(changed.name()) ? changed : node).toList(),
-        tls);
+    return withEachNode(basePort, node -> node.name().equals(changed.name()) ? changed : node);
   }
 
   /** Returns a copy whose ports start at the given base port. */
   public ClusterFile withBasePort(int port) {
-    var moved = new ArrayList<LocalNode>();
-    for (var node : nodes) {
-      var nodePort = port + PORT_STRIDE * moved.size();
-      moved.add(new LocalNode(node.name(), node.intended(), nodePort, node.directory(), 0, 0));
-    }
-    return new ClusterFile(directory, port, settings, moved, tls);
+    return withEachNode(
+        port,
+        node ->
+            new LocalNode(
+                node.name(),
+                node.intended(),
+                node.basePort() - basePort + port,
+                node.directory(),
+                0,
+                0));
+  }
+
+  private ClusterFile withEachNode(int newBasePort, UnaryOperator<LocalNode> change) {
+    return new ClusterFile(
+        directory,
+        newBasePort,
+        settings,
+        nodes.stream().map(change).toList(),
+        mirrors.stream().map(change).toList(),
+        tls);
   }
 
   public ClusterFile withSettings(Map<String, String> added, Collection<String> removed) {
@@ -188,7 +224,7 @@ public record ClusterFile(
         .removeIf(
             key -> !added.containsKey(key) && replaced.contains(RenamedSettings.currentName(key)));
     all.putAll(added);
-    return new ClusterFile(directory, basePort, all, nodes, tls);
+    return new ClusterFile(directory, basePort, all, nodes, mirrors, tls);
   }
 
   /**
@@ -200,6 +236,7 @@ public record ClusterFile(
     var document =
         Json.fields()
             .add("nodes", nodes.stream().map(LocalNode::toJson).toList())
+            .add("mirrors", mirrors.stream().map(LocalNode::toJson).toList())
             .add("mode", mode())
             .add("base_port", basePort)
             .add("tls", tls)
@@ -217,15 +254,15 @@ public record ClusterFile(
     if (!Files.exists(path)) return Optional.empty();
     try {
       var root = map(Json.parse(Files.readString(path)));
-      var nodes = new ArrayList<LocalNode>();
-      for (var node : list(root.get("nodes"))) nodes.add(node(directory, map(node)));
+      var nodes = nodes(directory, root, "nodes");
+      var mirrors = nodes(directory, root, "mirrors");
       if (nodes.isEmpty()) throw new IllegalArgumentException("the node list is empty");
       var settings = new LinkedHashMap<String, String>();
       map(root.getOrDefault("settings", Map.of()))
           .forEach((key, value) -> settings.put(key, String.valueOf(value)));
       var tls = Boolean.TRUE.equals(root.get("tls"));
       return Optional.of(
-          new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes, tls));
+          new ClusterFile(directory, nodes.getFirst().basePort(), settings, nodes, mirrors, tls));
     } catch (IllegalArgumentException | com.fasterxml.jackson.core.JsonProcessingException e) {
       throw HarnessException.failed(path + " is not a valid cluster file: " + e.getMessage());
     }
@@ -235,7 +272,18 @@ public record ClusterFile(
     return directory.resolve("cluster.json");
   }
 
-  private static LocalNode node(Path directory, Map<String, @Nullable Object> fields) {
+  private static List<LocalNode> nodes(
+      Path directory, Map<String, @Nullable Object> root, String field) {
+    if (root.getOrDefault(field, List.of()) instanceof List<?> list) {
+      return list.stream()
+          .map(node -> node(directory, map(node), field.equals("mirrors")))
+          .toList();
+    }
+    throw new IllegalArgumentException("expected \"" + field + "\" to be a list");
+  }
+
+  private static LocalNode node(
+      Path directory, Map<String, @Nullable Object> fields, boolean mirror) {
     var name = text(fields, "id");
     var grpc = text(fields, "grpc");
     var port = Integer.parseInt(grpc.substring(grpc.lastIndexOf(':') + 1));
@@ -247,7 +295,7 @@ public record ClusterFile(
                 : IntendedRole.VOTER;
     return new LocalNode(
         name,
-        intended,
+        mirror ? null : intended,
         port,
         directory.resolve(name),
         number(fields.get("pid")),
@@ -267,10 +315,5 @@ public record ClusterFile(
   private static Map<String, @Nullable Object> map(@Nullable Object value) {
     if (value instanceof Map<?, ?> map) return (Map<String, @Nullable Object>) map;
     throw new IllegalArgumentException("expected an object");
-  }
-
-  private static List<?> list(@Nullable Object value) {
-    if (value instanceof List<?> list) return list;
-    throw new IllegalArgumentException("expected \"nodes\" to be a list");
   }
 }

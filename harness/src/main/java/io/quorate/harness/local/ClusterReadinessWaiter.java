@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 
-/** Waits until every node of a local cluster reports that it can accept writes. */
+/** Waits until every member of a local cluster accepts writes and every mirror serves reads. */
 final class ClusterReadinessWaiter {
   private static final long POLL_INTERVAL_MS = 50;
 
@@ -23,13 +23,13 @@ final class ClusterReadinessWaiter {
   }
 
   /**
-   * Waits until all nodes accept writes, and then returns empty. If a node's process exits in the
+   * Waits until all nodes are ready, and then returns empty. If a node's process exits in the
    * meantime, returns a failure that identifies the node.
    */
   Optional<NodeStartFailure> await() throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    for (var node : cluster.file().nodes()) {
-      while (!acceptsWrites(node)) {
+    for (var node : cluster.file().allNodes()) {
+      while (!isReady(node)) {
         var dead = cluster.stoppedNodes().stream().findFirst();
         if (dead.isPresent()) return dead.map(NodeStartFailure::new);
         if (System.nanoTime() >= deadline) throw timeoutFailure();
@@ -39,11 +39,12 @@ final class ClusterReadinessWaiter {
     return cluster.stoppedNodes().stream().findFirst().map(NodeStartFailure::new);
   }
 
-  private boolean acceptsWrites(LocalNode node) {
+  private boolean isReady(LocalNode node) {
     try {
-      var response = http.get(node, "/writable");
-      if (Boolean.TRUE.equals(response.get("writable"))) return true;
-      lastProblem = node.name() + " does not accept writes: " + response.get("reason");
+      var response = http.get(node, node.mirror() ? "/readyz" : "/writable");
+      if (Boolean.TRUE.equals(response.get(node.mirror() ? "ready" : "writable"))) return true;
+      var problem = node.mirror() ? " does not serve reads: " : " does not accept writes: ";
+      lastProblem = node.name() + problem + response.get("reason");
     } catch (SSLException e) {
       lastProblem = "the TLS handshake with " + node.name() + " failed: " + e.getMessage();
     } catch (IOException e) {

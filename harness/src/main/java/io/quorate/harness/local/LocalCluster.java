@@ -107,16 +107,17 @@ public final class LocalCluster {
     return file.directory();
   }
 
+  /** Returns the members, without the mirrors. */
   public List<LocalNode> nodes() {
     return file.nodes();
   }
 
-  /** Returns the gRPC addresses of all nodes. */
+  /** Returns the gRPC addresses of the members. */
   public List<String> endpoints() {
     return file.endpoints();
   }
 
-  /** Returns a builder for a client of all nodes. With TLS, the client is the administrator. */
+  /** Returns a builder for a client of the members. With TLS, the client is the administrator. */
   public QuorateClientBuilder clientBuilder() {
     var builder = QuorateClient.builder().endpoints(endpoints());
     file.adminTls().ifPresent(builder::tls);
@@ -124,7 +125,7 @@ public final class LocalCluster {
   }
 
   /**
-   * Returns the node with the given name.
+   * Returns the member or mirror with the given name.
    *
    * @throws HarnessException if there is no such node; the message lists the valid names
    */
@@ -136,7 +137,8 @@ public final class LocalCluster {
                     "unknown node '"
                         + name
                         + "'; expected one of "
-                        + String.join(", ", file.nodes().stream().map(LocalNode::name).toList())));
+                        + String.join(
+                            ", ", file.allNodes().stream().map(LocalNode::name).toList())));
   }
 
   /**
@@ -155,13 +157,15 @@ public final class LocalCluster {
                         + "`"));
   }
 
+  /** Returns the members and mirrors that are not running. */
   public List<LocalNode> stoppedNodes() {
-    return file.nodes().stream().filter(node -> NodeProcess.find(node).isEmpty()).toList();
+    return file.allNodes().stream().filter(node -> NodeProcess.find(node).isEmpty()).toList();
   }
 
   /**
-   * Starts all stopped nodes and waits until the cluster accepts writes through every node. If a
-   * node exits in the meantime, stops all the nodes that this call started.
+   * Starts all stopped nodes and waits until the cluster accepts writes through every member and
+   * every mirror serves reads. If a node exits in the meantime, stops all the nodes that this call
+   * started.
    */
   public void up(Duration timeout) throws IOException, InterruptedException {
     List<LocalNode> started;
@@ -216,7 +220,7 @@ public final class LocalCluster {
 
   /** Writes the configuration file of every node. The caller must hold the {@link ClusterLock}. */
   public void writeConfigs() throws IOException {
-    for (var node : file.nodes()) NodeConfigFile.write(file, node);
+    for (var node : file.allNodes()) NodeConfigFile.write(file, node);
   }
 
   /**
@@ -226,7 +230,7 @@ public final class LocalCluster {
   public void createCertificates() throws IOException {
     if (!file.tls()) return;
     var hosts = new LinkedHashMap<String, List<String>>();
-    for (var node : file.nodes()) hosts.put(node.name(), List.of(LocalNode.HOST, "localhost"));
+    for (var node : file.allNodes()) hosts.put(node.name(), List.of(LocalNode.HOST, "localhost"));
     file.certificates().createMissing(file.name(), hosts);
   }
 
@@ -305,6 +309,9 @@ public final class LocalCluster {
   private static boolean hasFinishedStartup(NodeHttpClient http, LocalNode node) {
     try {
       var status = http.get(node, "/status");
+      if (status.get("mirror") instanceof Map<?, ?> mirror) {
+        return !"starting".equals(mirror.get("state")) || hasField(mirror, "reason");
+      }
       // A node's status includes its Raft address only after the node has joined the cluster.
       return hasField(status, "raft") || hasField(status, "reason");
     } catch (IOException e) {
@@ -424,8 +431,8 @@ public final class LocalCluster {
   public void wipe() throws IOException {
     try (var _ = ClusterLock.acquire(directory())) {
       reload();
-      for (var node : file.nodes()) requireUnused(node);
-      for (var node : file.nodes()) DurableFiles.deleteTree(node.directory());
+      for (var node : file.allNodes()) requireUnused(node);
+      for (var node : file.allNodes()) DurableFiles.deleteTree(node.directory());
       if (file.tls()) DurableFiles.deleteTree(file.certificates().path());
       Files.deleteIfExists(ClusterFile.path(directory()));
     }

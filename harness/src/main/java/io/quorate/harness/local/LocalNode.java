@@ -4,20 +4,27 @@ import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the addresses, files and process of one node in a local cluster. The node uses three
  * consecutive ports starting at {@code basePort}.
  *
  * @param name the node name, such as {@code n1}
- * @param intended the intended role; voters bootstrap the cluster, and other nodes join it
+ * @param intended the intended role; voters bootstrap the cluster, and other nodes join it; null
+ *     for a mirror, which is not a member
  * @param directory the directory that holds the node's configuration, data and log
  * @param pid the ID of the most recently started process, or 0 if the node was stopped
  * @param startedMs the wall-clock start time of that process, used to detect PID reuse on systems
  *     without {@code /proc}
  */
 public record LocalNode(
-    String name, IntendedRole intended, int basePort, Path directory, long pid, long startedMs) {
+    String name,
+    @Nullable IntendedRole intended,
+    int basePort,
+    Path directory,
+    long pid,
+    long startedMs) {
   static final String HOST = "127.0.0.1";
 
   /** The number of ports per node: gRPC, Raft and HTTP. */
@@ -26,6 +33,11 @@ public record LocalNode(
   /** Returns whether the node joins as a non-voting member. */
   public boolean learner() {
     return intended == IntendedRole.LEARNER;
+  }
+
+  /** Returns whether the node is a mirror rather than a member. */
+  public boolean mirror() {
+    return intended == null;
   }
 
   public String grpc() {
@@ -75,7 +87,7 @@ public record LocalNode(
         .add("id", name)
         .add("pid", pid == 0 ? null : pid)
         .add("grpc", grpc())
-        .add("raft", raft())
+        .add("raft", mirror() ? null : raft())
         .add("http", http())
         .add("data_dir", data().toString())
         .add("log", log().toString())

@@ -23,6 +23,12 @@ public final class NodeConfigFile {
    */
   private static final Pattern PLAIN = Pattern.compile("-?\\d+(\\.\\d+)?|true|false|\\[.*]|\\{.*}");
 
+  /** Matches the settings of the cluster that do not apply to mirrors. */
+  private static final Pattern MEMBER_SETTINGS =
+      Pattern.compile("(membership|backup)\\..*|replication\\.(mode|auto_failover|sync_quorum)");
+
+  private static final Pattern MIRROR_SETTINGS = Pattern.compile("mirror\\..*");
+
   private final Map<String, Object> root = new LinkedHashMap<>();
 
   private NodeConfigFile() {}
@@ -39,7 +45,7 @@ public final class NodeConfigFile {
    *     settings
    */
   public static void check(ClusterFile cluster, Map<String, String> environment) {
-    for (var node : cluster.nodes()) {
+    for (var node : cluster.allNodes()) {
       var _ = io.quorate.server.config.NodeConfig.load(null, environment, settings(cluster, node));
     }
   }
@@ -61,19 +67,37 @@ public final class NodeConfigFile {
     settings.put("cluster", cluster.name());
     settings.put("node.name", node.name());
     settings.put("node.data_dir", node.data().toString());
-    settings.put("node.role", node.intended().configName());
+    var role = node.intended();
+    if (role != null) settings.put("node.role", role.configName());
     settings.put("listen.host", LocalNode.HOST);
     settings.put("listen.base_port", Integer.toString(node.basePort()));
     settings.put("advertise_host", LocalNode.HOST);
-    settings.put("members", members(cluster, node));
+    if (node.mirror()) settings.put("mirror.upstreams", upstreams(cluster, node));
+    else settings.put("members", members(cluster, node));
     settings.put("preset", "lan");
     settings.put("insecure", "false");
     if (cluster.tls()) {
       settings.putAll(cluster.certificates().nodeSettings(node.name()));
       settings.put("auth.required", Boolean.toString(cluster.tlsMode().equals("require")));
     }
-    settings.putAll(new TreeMap<>(cluster.settings()));
+    var shared = new TreeMap<>(cluster.settings());
+    var inapplicable = node.mirror() ? MEMBER_SETTINGS : MIRROR_SETTINGS;
+    shared.keySet().removeIf(inapplicable.asMatchPredicate());
+    settings.putAll(shared);
     return settings;
+  }
+
+  /**
+   * Returns the previous mirror of the chain. For the first mirror, returns the members that store
+   * data, with the initial leader n1 last, so that a replica bears the load of log shipping.
+   */
+  private static String upstreams(ClusterFile cluster, LocalNode mirror) {
+    var position = cluster.mirrors().stream().map(LocalNode::name).toList().indexOf(mirror.name());
+    if (position > 0) return cluster.mirrors().get(position - 1).grpc();
+    return cluster.nodes().reversed().stream()
+        .filter(node -> node.intended() != IntendedRole.WITNESS)
+        .map(LocalNode::grpc)
+        .collect(Collectors.joining(","));
   }
 
   static String text(ClusterFile cluster, LocalNode node) {

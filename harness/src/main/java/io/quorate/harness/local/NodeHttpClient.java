@@ -24,7 +24,8 @@ import javax.net.ssl.TrustManager;
  * costs about a third as much CPU time as starting a node.
  *
  * <p>With TLS, each node is queried with its own certificate, which stays authorized whatever
- * happens to the cluster's users. Not thread-safe.
+ * happens to the cluster's users. A mirror is queried with the certificate of n1, because its own
+ * permits only log shipping. Not thread-safe.
  */
 final class NodeHttpClient {
   /**
@@ -49,8 +50,9 @@ final class NodeHttpClient {
     var connection =
         (HttpURLConnection) URI.create(cluster.httpUrl(node) + path).toURL().openConnection();
     if (connection instanceof HttpsURLConnection secure) {
+      var caller = node.mirror() ? cluster.nodes().getFirst() : node;
       secure.setSSLSocketFactory(
-          socketFactories.computeIfAbsent(node.name(), name -> socketFactory(node)));
+          socketFactories.computeIfAbsent(caller.name(), _ -> socketFactory(caller)));
     }
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);

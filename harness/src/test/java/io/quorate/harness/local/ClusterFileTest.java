@@ -1,11 +1,13 @@
 package io.quorate.harness.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.harness.HarnessException;
+import io.quorate.server.config.IntendedRole;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,6 +34,11 @@ class ClusterFileTest {
             {"id": "n2", "pid": null, "started_ms": null, "learner": false, "witness": true,
              "grpc": "127.0.0.1:7410", "raft": "127.0.0.1:7411", "http": "127.0.0.1:7412",
              "data_dir": "DIR/n2/data", "log": "DIR/n2/node.log", "config": "DIR/n2/quorate.yaml"}
+          ],
+          "mirrors": [
+            {"id": "m1", "pid": 4712, "started_ms": 98, "learner": false, "witness": false,
+             "grpc": "127.0.0.1:7420", "raft": null, "http": "127.0.0.1:7422",
+             "data_dir": "DIR/m1/data", "log": "DIR/m1/node.log", "config": "DIR/m1/quorate.yaml"}
           ],
           "mode": "consensus", "base_port": 7400, "tls": true, "settings": {"preset": "wan"}
         }
@@ -107,7 +114,32 @@ class ClusterFileTest {
   void changesTheBasePortOfAllNodes() {
     var settings = Map.of("preset", "wan");
     assertEquals(
-        ClusterFile.of(directory, 3, 1, 7500, settings),
-        ClusterFile.of(directory, 3, 1, 7400, settings).withBasePort(7500));
+        ClusterFile.of(directory, 3, 1, 7500, settings).withMirrors(2),
+        ClusterFile.of(directory, 3, 1, 7400, settings).withMirrors(2).withBasePort(7500));
+  }
+
+  @Test
+  void mirrorsFormAChainBehindTheMembersThatStoreData() {
+    var shared = Map.of(ClusterFile.ALLOW_BOOTSTRAP, "false", "mirror.fallback", "false");
+    var file =
+        ClusterFile.of(directory, 2, 0, 7400, shared)
+            .withAddedNode(IntendedRole.WITNESS)
+            .withMirrors(2);
+    var first = NodeConfigFile.settings(file, file.mirrors().getFirst());
+    assertEquals("127.0.0.1:7410,127.0.0.1:7400", first.get("mirror.upstreams"));
+    assertEquals("false", first.get("mirror.fallback"));
+    for (var key : List.of("members", "node.role", ClusterFile.ALLOW_BOOTSTRAP)) {
+      assertFalse(first.containsKey(key), key);
+    }
+    var second = NodeConfigFile.settings(file, file.mirrors().getLast());
+    assertEquals("127.0.0.1:7430", second.get("mirror.upstreams"));
+    assertFalse(NodeConfigFile.text(file, file.nodes().getFirst()).contains("mirror:"));
+  }
+
+  @Test
+  void mirrorsBelongToTheClusterButAreNotItsEndpoints() {
+    var file = ClusterFile.of(directory, 1, 0, 7400, Map.of()).withMirrors(1);
+    assertEquals(List.of("127.0.0.1:7400"), file.endpoints());
+    assertTrue(file.owns(List.of("localhost:7410")));
   }
 }

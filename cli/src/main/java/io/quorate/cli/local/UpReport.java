@@ -1,0 +1,90 @@
+package io.quorate.cli.local;
+
+import io.quorate.cli.output.Output;
+import io.quorate.harness.local.CertificateDirectory;
+import io.quorate.harness.local.ClusterFile;
+import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.text.CliCommandName;
+import io.quorate.json.Json;
+import io.quorate.server.config.IntendedRole;
+import java.time.Duration;
+
+/**
+ * Prints the nodes that {@code quorate up} has started, and commands to try next.
+ *
+ * @param hasDataOption whether those commands need {@code --data}
+ */
+record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
+  void print(Duration elapsed) {
+    if (output.json()) {
+      output.document(
+          Json.fields()
+              .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
+              .add("mirrors", file.mirrors().stream().map(LocalNode::toJson).toList())
+              .add("endpoints", file.endpoints())
+              .add("data_dir", file.directory().toString())
+              .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
+              .add("took_ms", elapsed.toMillis()));
+      return;
+    }
+    output.line("Ready after %.1f s.".formatted(elapsed.toMillis() / 1_000.0));
+    for (var node : file.allNodes()) {
+      output.line(
+          "  %s  gRPC %s  HTTP %s  process %d%s"
+              .formatted(node.name(), node.grpc(), file.httpUrl(node), node.pid(), role(node)));
+    }
+    output.text(nextSteps());
+  }
+
+  /** Does not label nodes as primary or replica, because a promotion may have changed the roles. */
+  private String role(LocalNode node) {
+    if (node.mirror()) return "  mirror";
+    if (node.intended() == IntendedRole.WITNESS) return "  witness";
+    return node.learner() && !file.mode().equals(ClusterFile.PRIMARY_REPLICA) ? "  learner" : "";
+  }
+
+  private String nextSteps() {
+    var dataOption = hasDataOption ? " --data " + file.directory() : "";
+    if (file.adminTls().isPresent()) return nextStepsWithTls(dataOption);
+    var exportLine =
+        file.basePort() == UpCommand.DEFAULT_BASE_PORT
+            ? ""
+            : "  export QUORATE_ENDPOINTS=" + String.join(",", file.endpoints()) + "\n";
+    return "Try next:\n"
+        + exportLine
+        + "  %s kv put user:1 Ada\n".formatted(CliCommandName.NAME)
+        + "  %s kv get user:1\n".formatted(CliCommandName.NAME)
+        + (file.mirrors().isEmpty()
+            ? ""
+            : "  %s kv get user:1 --endpoints %s\n"
+                .formatted(CliCommandName.NAME, file.mirrors().getLast().grpc()))
+        + "  %s status\n".formatted(CliCommandName.NAME)
+        + "  %s kill n1".formatted(CliCommandName.NAME)
+        + dataOption
+        + "\n"
+        + "  %s down".formatted(CliCommandName.NAME)
+        + dataOption
+        + "\n";
+  }
+
+  private String nextStepsWithTls(String dataOption) {
+    var tls = file.certificates();
+    return """
+    The certificates are in %3$s. These commands run as the user admin.
+    Try next:
+      %1$s kv put user:1 Ada%2$s
+      %1$s auth whoami%2$s
+      %1$s status%2$s
+      curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
+      %1$s down%2$s
+    """
+        .formatted(
+            CliCommandName.NAME,
+            dataOption,
+            tls.path(),
+            tls.ca(),
+            tls.certificate(CertificateDirectory.ADMIN),
+            tls.key(CertificateDirectory.ADMIN),
+            file.httpUrl(file.nodes().getFirst()));
+  }
+}
