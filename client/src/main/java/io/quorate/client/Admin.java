@@ -228,8 +228,8 @@ public interface Admin {
   /**
    * Reports how much of the log {@link #restore} would keep, without changing anything.
    *
-   * @param backup the backup to restore
-   * @return the index of the last log entry that would be kept. An index below the backup's last
+   * @param backup the point to restore
+   * @return the index of the last log entry that would be kept. An index below the restore point's
    *     index means that the cluster's history has diverged from the backup's.
    * @throws UnsafeOperationException if the cluster does not recognize the backup's history
    * @throws QuorateException if the call fails or times out
@@ -237,17 +237,18 @@ public interface Admin {
   long planRestore(RestorePoint backup);
 
   /**
-   * Restores the running cluster from one of its backups, keeping the same nodes.
+   * Restores the running cluster from one of its backups, or to a later point in its continuous
+   * archive, keeping the same nodes.
    *
    * <p>First, each node copies the backup while the cluster continues to serve requests. If the
    * call stops during this phase, nothing has changed. The cluster is then unavailable while the
-   * nodes switch over. Writes made after the backup are lost, and a client whose last write was
-   * lost gets a {@link WriteLostException}.
+   * nodes switch over. Writes made after the restore point are lost, and a client whose last write
+   * was lost gets a {@link WriteLostException}.
    *
    * <p>Unlike {@code quorate backup restore}, this method does not write to the backup repository.
    * The cluster's next backup records the restore there.
    *
-   * @param backup the backup to restore
+   * @param backup the point to restore
    * @param progress a callback that receives each node's copy progress, by node name, several times
    *     per second. Nodes whose copy fails fetch the state from other members later.
    * @return the result, including the leader and the new epoch number

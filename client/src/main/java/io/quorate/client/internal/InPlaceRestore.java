@@ -53,7 +53,9 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
         ResyncRequest.newBuilder()
             .setStart(true)
             .setRepository(backup.repository())
-            .setBackup(backup.id());
+            .setBackup(backup.id())
+            .setTargetTerm(backup.term())
+            .setTargetIndex(backup.index());
     var copies = new TreeMap<String, ResyncStatus>();
     nodes.forEach(node -> copies.put(node.name(), sendResync(node, begin)));
     progress.accept(Map.copyOf(copies));

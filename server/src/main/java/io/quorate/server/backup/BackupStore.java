@@ -327,13 +327,23 @@ public final class BackupStore {
    */
   public BackupManifest newest() throws IOException {
     BackupCatalog catalog = catalog();
-    Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
-    for (BackupCatalog.Unknown unknown : catalog.unknown()) {
-      if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
-        throw problem(unknown);
-      }
-    }
-    return restorable(catalog, latest, "the current timeline");
+    return restorable(catalog, latestOnTimeline(catalog), "the current timeline");
+  }
+
+  /**
+   * Returns the cluster whose timeline is current.
+   *
+   * @throws RequestException as {@link #newest()}
+   */
+  BackupCatalog.Cluster currentCluster(BackupCatalog catalog) {
+    Optional<CatalogEntry> latest = latestOnTimeline(catalog);
+    return catalog.active().stream()
+        .filter(cluster -> latest.filter(cluster::contains).isPresent())
+        .max(Comparator.comparingLong(BackupCatalog.Cluster::last))
+        .orElseThrow(
+            () ->
+                RequestException.notFound(
+                    "there is no backup on the current timeline in " + repository));
   }
 
   /**
@@ -379,6 +389,16 @@ public final class BackupStore {
         .filter(catalog::isAbandoned)
         .map(CatalogEntry::id)
         .toList();
+  }
+
+  private Optional<CatalogEntry> latestOnTimeline(BackupCatalog catalog) {
+    Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
+    for (BackupCatalog.Unknown unknown : catalog.unknown()) {
+      if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
+        throw problem(unknown);
+      }
+    }
+    return latest;
   }
 
   private Optional<CatalogEntry> latestOnTimeline(

@@ -2,6 +2,7 @@ package io.quorate.server.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.cluster.TermHistory;
+import io.quorate.command.TermIndex;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -60,6 +61,28 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
                     && segment.firstTerm <= term
                     && term <= segment.lastTerm
                     && index <= segment.lastIndex);
+  }
+
+  /** Returns the last index of the epoch that a term belongs to, or -1 if it is not covered. */
+  long lastIndex(String groupId, long term) {
+    return segments.stream()
+        .filter(it -> it.groupId.equals(groupId) && it.firstTerm <= term && term <= it.lastTerm)
+        .mapToLong(Segment::lastIndex)
+        .max()
+        .orElse(-1);
+  }
+
+  /** Returns this timeline followed by archived entries that continue its last entry. */
+  BackupTimeline extendedBy(String groupId, ArchiveChain chain) {
+    List<Segment> all = new ArrayList<>(segments);
+    for (ArchiveChain.Link link : chain.links()) {
+      TermIndex end = link.end();
+      boolean sameEpoch =
+          TermHistory.epochOf(all.getLast().lastTerm) == TermHistory.epochOf(end.term());
+      long firstTerm = sameEpoch ? all.removeLast().firstTerm : end.term();
+      all.add(new Segment(groupId, firstTerm, end.term(), end.index()));
+    }
+    return new BackupTimeline(all, startSequence);
   }
 
   /** Returns the group id of the original cluster, from which all later ones were restored. */

@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.quorate.cluster.TermHistory;
+import io.quorate.command.TermIndex;
 import java.time.Instant;
 import java.util.List;
 
@@ -19,8 +20,8 @@ import java.util.List;
  * @param groupId the cluster that was backed up or restored into
  * @param term the term of the backup's last log entry; for a restore, the term before the new
  *     epoch's first
- * @param index the index of the backup's last log entry
- * @param timeline the log entries that the backup contains
+ * @param index the index of the last log entry that was backed up or restored
+ * @param timeline the log entries that were backed up or restored
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record CatalogEntry(
@@ -92,8 +93,11 @@ public record CatalogEntry(
   /**
    * Returns the catalog entry that records a restore of this backup into the given cluster,
    * starting the given epoch.
+   *
+   * @param replayed the archived entries that were replayed on the backup
    */
-  CatalogEntry restoredAs(String target, long epoch, long newSequence) {
+  CatalogEntry restoredAs(String target, long epoch, long newSequence, ArchiveChain replayed) {
+    BackupTimeline restored = timeline.extendedBy(groupId, replayed);
     return new CatalogEntry(
         FORMAT,
         newSequence,
@@ -104,13 +108,17 @@ public record CatalogEntry(
         keyId,
         target,
         (epoch - 1) * TermHistory.TERMS_PER_EPOCH,
-        index,
-        target.equals(groupId) ? timeline : new BackupTimeline(timeline.segments(), newSequence));
+        replayed.end().index(),
+        target.equals(groupId) ? restored : new BackupTimeline(restored.segments(), newSequence));
   }
 
   /** Returns the time at which this backup or restore was created, parsed from {@link #created}. */
   public Instant time() {
     return Instant.parse(created);
+  }
+
+  TermIndex position() {
+    return new TermIndex(term, index);
   }
 
   boolean describesBackup() {

@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.engine.ClusterStateReset;
+import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
@@ -20,15 +21,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a backup, either into the empty data directories of a new cluster's initial voters, or
- * into a staging directory for an in-place restore.
+ * Restores a backup and replays the archived entries that a {@link RestorePlan} adds to it, either
+ * into the empty data directories of a new cluster's initial voters, or into a staging directory
+ * for an in-place restore. Not thread-safe.
  *
  * <p>A new cluster gets a new group ID, so it rejects the nodes, clients and consistency tokens of
  * the cluster that was backed up.
@@ -37,11 +40,33 @@ public final class RestoreJob {
   private static final int READERS = 4;
 
   private final BackupStore store;
+  private final RestorePlan plan;
   private final BackupManifest backup;
+  private @Nullable Contents contents;
 
+  /** The size and the digest of a restored state. */
+  public record Contents(long keys, long documents, String digest) {}
+
+  /** Prepares the restore of exactly one backup. */
   public RestoreJob(BackupStore store, BackupManifest backup) {
+    this(store, RestorePlan.of(backup));
+  }
+
+  public RestoreJob(BackupStore store, RestorePlan plan) {
     this.store = store;
-    this.backup = backup;
+    this.plan = plan;
+    this.backup = plan.backup();
+    if (plan.entries() == 0) {
+      contents = new Contents(backup.keys(), backup.documents(), backup.digest());
+    }
+  }
+
+  /**
+   * Describes the restored state. If entries have to be replayed, the result is empty until this
+   * job has restored or verified the state.
+   */
+  public Optional<Contents> contents() {
+    return Optional.ofNullable(contents);
   }
 
   /**
@@ -87,13 +112,28 @@ public final class RestoreJob {
       path = Objects.requireNonNull(path.getParent());
     }
     BackupStore.requireSpace(path, backup.sizeBytes());
-    store.verify(backup);
+    verify();
+  }
+
+  /**
+   * Verifies the backup and, in a temporary directory, replays the archived entries on it.
+   *
+   * @throws RequestException DATA_CORRUPT, with a message that names the corrupt or missing file
+   */
+  public void verify() throws IOException {
+    if (plan.entries() == 0) {
+      store.verify(backup);
+      return;
+    }
+    try (var scratch = new ScratchDirectory()) {
+      copyTo(scratch.directory().resolve("state"), 0);
+    }
   }
 
   /**
    * Records in the repository's catalog that {@link #into} created a new cluster, so that later
-   * restores default to that cluster's history. Writes nothing if the restored backup is already
-   * the latest one, because the default would not change.
+   * restores default to that cluster's history. Writes nothing if the restored point is already the
+   * latest one, because the default would not change.
    *
    * @param groupId the group ID returned by {@link #into}
    * @return whether the repository's current history (timeline) changed
@@ -103,17 +143,23 @@ public final class RestoreJob {
   public boolean recordNewCluster(String groupId) throws IOException {
     BackupCatalog catalog = store.catalog();
     CatalogEntry entry = entry(catalog);
-    if (catalog.isOnlyLatest(entry)) {
+    if (plan.latest() || (catalog.isOnlyLatest(entry) && !isArchivedAfter(entry))) {
       return false;
     }
-    store.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence()));
+    store.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence(), plan.chain()));
     return true;
+  }
+
+  private boolean isArchivedAfter(CatalogEntry entry) throws IOException {
+    return new ArchiveStore(store)
+        .list(entry.groupId()).stream()
+            .anyMatch(segment -> segment.last().compareTo(entry.position()) > 0);
   }
 
   /**
    * Records in the repository's catalog that the backup was restored into the running cluster that
-   * it came from. Backups taken after the restored one are then no longer part of the cluster's
-   * history.
+   * it came from. Backups and archived entries after the restored point are then no longer part of
+   * the cluster's history.
    *
    * @param epoch the number of the epoch that the cluster entered with the restore
    * @throws IOException if the repository is not writable; the cluster's next backup then records
@@ -123,7 +169,9 @@ public final class RestoreJob {
     BackupCatalog catalog = store.catalog();
     store
         .catalogStore()
-        .add(entry(catalog).restoredAs(backup.groupId(), epoch, catalog.nextSequence()));
+        .add(
+            entry(catalog)
+                .restoredAs(backup.groupId(), epoch, catalog.nextSequence(), plan.chain()));
   }
 
   /**
@@ -147,8 +195,8 @@ public final class RestoreJob {
   }
 
   /**
-   * Copies the backup's state to a directory, replacing any existing content. The directory does
-   * not appear until the copy is complete and verified.
+   * Builds the plan's state as a checkpoint in a directory, replacing any existing content. The
+   * directory does not appear until the copy is complete and verified.
    *
    * @param reserveBytes the number of bytes that must remain free on the disk
    * @throws RequestException for the same reasons as {@link #into}
@@ -162,12 +210,33 @@ public final class RestoreJob {
     try {
       BackupStore.requireSpace(copy, backup.sizeBytes() + reserveBytes);
       store.assemble(backup.files(), copy, true);
-      BackupStore.requireMatchesManifest(backup, store.verifyState(copy));
+      String digest = replay(copy, reserveBytes);
+      verifyState(copy, digest);
       DurableFiles.syncAll(copy);
       DurableFiles.rename(copy, target);
     } finally {
       DurableFiles.deleteTree(copy);
     }
+  }
+
+  /** Replays the archived entries, if any, on a copy of the backup. Returns the new digest. */
+  private String replay(Path copy, long reserveBytes) throws IOException {
+    return plan.entries() == 0
+        ? backup.digest()
+        : ArchiveReplay.advance(store, plan, copy, reserveBytes, ArchiveReplay.Applier.PLAIN);
+  }
+
+  /** Recomputes the digest from all records of the restored state. */
+  private void verifyState(Path directory, String digest) {
+    StateVerification found = store.verifyState(directory);
+    if (plan.entries() == 0) {
+      BackupStore.requireMatchesManifest(backup, found);
+    } else if (!found.digest().equals(digest) || found.applied().index() != plan.target().index()) {
+      throw RequestException.corrupt(
+          "the restored state has digest %s at index %d, but the replay ended with %s at %d"
+              .formatted(found.digest(), found.applied().index(), digest, plan.target().index()));
+    }
+    contents = new Contents(found.keys(), found.documents(), found.digest());
   }
 
   private String begin(List<NodeConfig> voters, List<DataDirectoryBuilder> directories)
@@ -198,17 +267,19 @@ public final class RestoreJob {
     Path downloaded = targets.getFirst().root().resolve("restored");
     Files.createDirectories(downloaded);
     readAll(downloaded);
+    String digest = replay(downloaded, 0);
     Checkpoint initial = begin(downloaded, downloaded.resolveSibling("first"));
     DurableFiles.deleteTree(downloaded);
+    BackupStore.requireSpace(initial.directory(), initial.sizeBytes() * (targets.size() - 1));
     try (ExecutorService threads = Executors.newFixedThreadPool(targets.size())) {
       List<Future<?>> installs = new ArrayList<>();
       for (GroupDirectory target : targets) {
         installs.add(
             threads.submit(() -> install(initial, target, target.equals(targets.getFirst()))));
       }
-      BackupStore.requireMatchesManifest(backup, store.verifyState(initial.directory()));
+      verifyState(initial.directory(), digest);
       for (Future<?> task : installs) {
-        await(task);
+        ReadAhead.await(task);
       }
     }
     DurableFiles.deleteTree(initial.directory());
@@ -235,7 +306,7 @@ public final class RestoreJob {
         long done = 0;
         for (int i = 0; i < reads.size(); i++) {
           store.progress().onProgress("reading", done, backup.sizeBytes());
-          await(reads.get(i));
+          ReadAhead.await(reads.get(i));
           done += backup.files().get(i).sizeBytes();
         }
       } finally {
@@ -266,24 +337,10 @@ public final class RestoreJob {
     }
   }
 
-  private static void await(Future<?> task) throws IOException {
-    try {
-      task.get();
-    } catch (ExecutionException e) {
-      switch (e.getCause()) {
-        case IOException cause -> throw cause;
-        case RuntimeException cause -> throw cause;
-        case null, default -> throw new IllegalStateException(e);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while restoring", e);
-    }
-  }
-
   private Checkpoint begin(Path copy, Path initial) throws IOException {
     BackupCatalog catalog = store.catalog();
-    var origin = new BackupTimeline(entry(catalog).timeline().segments(), catalog.nextSequence());
+    BackupTimeline restored = entry(catalog).timeline().extendedBy(backup.groupId(), plan.chain());
+    var origin = new BackupTimeline(restored.segments(), catalog.nextSequence());
     try {
       return ClusterStateReset.begin(copy, initial, Bytes.wrap(BackupManifest.toJson(origin)));
     } catch (CorruptStateException e) {

@@ -1,6 +1,7 @@
 package io.quorate.server.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ResyncReply;
@@ -9,6 +10,8 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.RestorePlanner;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.group.Group;
@@ -150,9 +153,14 @@ final class ResyncTask implements AutoCloseable {
           "backup %s belongs to another cluster; restore it into new data directories"
               .formatted(id));
     }
-    new RestoreJob(backups, backup)
+    RestorePlan plan = RestorePlan.of(backup);
+    var target = new TermIndex(request.getTargetTerm(), request.getTargetIndex());
+    if (target.term() != 0 && !target.equals(plan.target())) {
+      plan = RestorePlanner.from(backups, backup).atPosition(groupId, target);
+    }
+    new RestoreJob(backups, plan)
         .copyTo(directory.groupDirectory(groupId).restored(), config.disk().minFreeBytes());
-    return "copied backup " + id;
+    return "copied backup " + id + (plan.entries() == 0 ? "" : " and replayed it to " + target);
   }
 
   /**

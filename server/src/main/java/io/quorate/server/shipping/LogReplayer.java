@@ -9,6 +9,7 @@ import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.proto.internal.v1.TailEnd;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Applies shipped log entries to a copy of the state, and verifies the result. */
@@ -54,6 +55,28 @@ public final class LogReplayer {
   public static void apply(
       Engine engine, LogBatch batch, long lastIndex, Consumer<TermIndex> onApplied)
       throws ShippingException {
+    replay(
+        engine,
+        batch,
+        lastIndex,
+        (position, shipped) -> {
+          Optional<Entry> entry = decode(shipped);
+          if (entry.isPresent()) {
+            var _ = engine.apply(position.term(), position.index(), entry.get());
+          } else {
+            engine.advance(position.term(), position.index());
+          }
+          onApplied.accept(position);
+        });
+  }
+
+  /**
+   * Like {@link #apply}, but leaves it to the caller to decode each entry and apply it to the
+   * engine.
+   */
+  public static void replay(
+      Engine engine, LogBatch batch, long lastIndex, BiConsumer<TermIndex, ShippedEntry> applier)
+      throws ShippingException {
     TermIndex start = engine.applied();
     TermIndex end = last(batch);
     if (start.index() < batch.getPreviousIndex()
@@ -67,13 +90,7 @@ public final class LogReplayer {
     for (long index = start.index() + 1; index <= Math.min(lastIndex, end.index()); index++) {
       ShippedEntry shipped =
           batch.getEntries(Math.toIntExact(index - batch.getPreviousIndex() - 1));
-      Optional<Entry> entry = decode(shipped);
-      if (entry.isPresent()) {
-        var _ = engine.apply(shipped.getTerm(), index, entry.get());
-      } else {
-        engine.advance(shipped.getTerm(), index);
-      }
-      onApplied.accept(new TermIndex(shipped.getTerm(), index));
+      applier.accept(new TermIndex(shipped.getTerm(), index), shipped);
     }
     DigestRoot digest = engine.digest();
     if (digest.applied().equals(end)
