@@ -78,28 +78,44 @@ public record CertificateAuthority(CertifiedKey root) {
    * @param hosts the node's DNS names and IP addresses, at least one
    */
   public CertifiedKey issueNode(String node, List<String> hosts, Instant expires) {
+    return issueServer(List.of(Certificates.NODE_UNIT), node, hosts, expires);
+  }
+
+  /**
+   * Issues a certificate with which a mirror can serve, and read the log of other nodes.
+   *
+   * @param hosts the mirror's DNS names and IP addresses, at least one
+   */
+  public CertifiedKey issueMirror(String mirror, List<String> hosts, Instant expires) {
+    return issueServer(
+        List.of(Certificates.NODE_UNIT, Certificates.MIRROR_UNIT), mirror, hosts, expires);
+  }
+
+  private CertifiedKey issueServer(
+      List<String> units, String node, List<String> hosts, Instant expires) {
     if (hosts.isEmpty()) {
       throw new IllegalArgumentException("the certificate of node " + node + " needs a host");
     }
     return issue(
-        Certificates.NODE_UNIT,
-        node,
-        hosts,
-        expires,
-        KeyPurposeId.id_kp_serverAuth,
-        KeyPurposeId.id_kp_clientAuth);
+        units, node, hosts, expires, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth);
   }
 
   /** Issues a client certificate for a user. */
   public CertifiedKey issueClient(String user, Instant expires) {
-    return issue(Certificates.CLIENT_UNIT, user, List.of(), expires, KeyPurposeId.id_kp_clientAuth);
+    return issue(
+        List.of(Certificates.CLIENT_UNIT), user, List.of(), expires, KeyPurposeId.id_kp_clientAuth);
   }
 
   private CertifiedKey issue(
-      String unit, String name, List<String> hosts, Instant expires, KeyPurposeId... usages) {
+      List<String> units,
+      String name,
+      List<String> hosts,
+      Instant expires,
+      KeyPurposeId... usages) {
     var subject = new X500NameBuilder();
     Certificates.organizations(root.certificate()).forEach(o -> subject.addRDN(BCStyle.O, o));
-    subject.addRDN(BCStyle.OU, unit).addRDN(BCStyle.CN, name);
+    units.forEach(unit -> subject.addRDN(BCStyle.OU, unit));
+    subject.addRDN(BCStyle.CN, name);
     KeyPair keys = newKeys();
     try {
       var issuer = new JcaX509CertificateHolder(root.certificate());

@@ -28,7 +28,15 @@ public final class Certificates {
    */
   public static final String CLIENT_UNIT = "quorate-client";
 
+  /** The additional organizational unit that turns a node certificate into a mirror certificate. */
+  public static final String MIRROR_UNIT = "quorate-mirror";
+
   private Certificates() {}
+
+  /** Returns whether a certificate is marked as that of a mirror, which may only read the log. */
+  public static boolean isMirror(X509Certificate certificate) {
+    return units(certificate).contains(MIRROR_UNIT);
+  }
 
   /**
    * Returns the subject's common name (CN), or empty unless it has exactly one that is not blank. A

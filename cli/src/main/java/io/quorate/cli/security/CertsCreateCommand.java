@@ -35,8 +35,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "create",
     description = {
-      "Creates node and client certificates, and a CA if the directory has none.",
-      "Writes ca.pem and ca-key.pem, and NAME.pem and NAME-key.pem for each node and user. Only the"
+      "Creates node, mirror and client certificates, and a CA if the directory has none.",
+      "Writes ca.pem and ca-key.pem, and NAME.pem and NAME-key.pem for each certificate. Only the"
           + " owner can read the keys. Nodes and clients do not need ca-key.pem; keep it offline.",
       "An existing CA is never replaced; see `quorate certs rotate-ca`. An existing certificate is"
           + " replaced only with --renew."
@@ -45,6 +45,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  quorate certs create --node n1=db1.example.com,10.0.0.1 --node n2=db2.example.com",
+      "  quorate certs create --mirror m1=mirror1.example.com",
       "  quorate certs create --client orders --ttl 90d",
       "  quorate certs create --renew"
     })
@@ -73,6 +74,14 @@ final class CertsCreateCommand extends Subcommand {
   private List<String> nodes = new ArrayList<>();
 
   @Option(
+      names = "--mirror",
+      paramLabel = "NAME[=HOST[,HOST]]",
+      description =
+          "Creates a certificate for the mirror with this node.name, which can read the cluster's"
+              + " log but cannot act as a member or a user (default host: NAME). May be repeated.")
+  private List<String> mirrors = new ArrayList<>();
+
+  @Option(
       names = "--client",
       paramLabel = "USER",
       description =
@@ -83,7 +92,7 @@ final class CertsCreateCommand extends Subcommand {
   @Option(
       names = "--renew",
       description =
-          "Replaces existing certificates and their keys. Without --node and --client, renews every"
+          "Replaces existing certificates and their keys. Without other names, renews every"
               + " certificate in the directory with the same names and hosts.")
   private boolean renew;
 
@@ -104,9 +113,16 @@ final class CertsCreateCommand extends Subcommand {
   /**
    * A certificate to issue.
    *
-   * @param hosts the hosts of a node, or empty for a client
+   * @param hosts the hosts of a node or mirror, or empty for a client
    */
-  private record Request(String commonName, List<String> hosts) {}
+  private record Request(String commonName, List<String> hosts, boolean mirror) {
+    CertifiedKey issue(CertificateAuthority authority, Instant expires) {
+      if (hosts.isEmpty()) return authority.issueClient(commonName, expires);
+      return mirror
+          ? authority.issueMirror(commonName, hosts, expires)
+          : authority.issueNode(commonName, hosts, expires);
+    }
+  }
 
   /** The certificates to issue, by file name. */
   private final Map<String, Request> requests = new LinkedHashMap<>();
@@ -123,13 +139,7 @@ final class CertsCreateCommand extends Subcommand {
     var expires = Collections.min(List.of(Instant.now().plus(ttl), caExpires));
     var pairs = new LinkedHashMap<String, CertifiedKey>();
     if (newCa) pairs.put(CA, authority.root());
-    requests.forEach(
-        (name, request) ->
-            pairs.put(
-                name,
-                request.hosts().isEmpty()
-                    ? authority.issueClient(request.commonName(), expires)
-                    : authority.issueNode(request.commonName(), request.hosts(), expires)));
+    requests.forEach((name, request) -> pairs.put(name, request.issue(authority, expires)));
     for (var pair : pairs.entrySet()) directory.write(pair.getKey(), pair.getValue());
     if (expires.equals(caExpires)) {
       output().note("The certificates expire together with the CA, at " + caExpires + ".");
@@ -142,9 +152,14 @@ final class CertsCreateCommand extends Subcommand {
     for (var node : nodes) {
       var parts = node.split("=", 2);
       if (parts.length < 2) throw usage("--node must be NAME=HOST[,HOST]; found '" + node + "'");
-      add(parts[0], List.of(parts[1].split(",", -1)));
+      add(parts[0], List.of(parts[1].split(",", -1)), false);
     }
-    (newCa && clients.isEmpty() ? List.of(ADMIN) : clients).forEach(user -> add(user, List.of()));
+    for (var mirror : mirrors) {
+      var parts = mirror.split("=", 2);
+      add(parts[0], List.of(parts[parts.length - 1].split(",", -1)), true);
+    }
+    (newCa && clients.isEmpty() ? List.of(ADMIN) : clients)
+        .forEach(user -> add(user, List.of(), false));
     if (requests.isEmpty() && renew) {
       dir.issued()
           .forEach(
@@ -153,17 +168,17 @@ final class CertsCreateCommand extends Subcommand {
                       name,
                       new Request(
                           Certificates.commonName(old).orElse(name),
-                          Certificates.allowsServerAuth(old)
-                              ? Certificates.hosts(old)
-                              : List.of())));
+                          Certificates.allowsServerAuth(old) ? Certificates.hosts(old) : List.of(),
+                          Certificates.isMirror(old))));
     }
     if (requests.isEmpty()) {
       throw usage(
-          dir.directory().path() + " already has a CA; name a certificate with --node or --client");
+          dir.directory().path()
+              + " already has a CA; name a certificate with --node, --mirror or --client");
     }
   }
 
-  private void add(String name, List<String> hosts) {
+  private void add(String name, List<String> hosts, boolean mirror) {
     if (!NAME.matcher(name).matches()) {
       throw usage(
           "a name must be 1 to 64 letters, digits, '.', '_', '-' or '@'; found '" + name + "'");
@@ -182,7 +197,8 @@ final class CertsCreateCommand extends Subcommand {
       throw usage("the name '" + name + "' is given twice");
     }
     requests.put(
-        name, new Request(name, hosts.stream().map(h -> h.toLowerCase(Locale.ROOT)).toList()));
+        name,
+        new Request(name, hosts.stream().map(h -> h.toLowerCase(Locale.ROOT)).toList(), mirror));
   }
 
   private void requireReplaceable(CertificateDirectory directory, String name, Request request) {
@@ -198,7 +214,9 @@ final class CertsCreateCommand extends Subcommand {
         && Certificates.units(Pem.readCertificates(file).getFirst())
             .contains(Certificates.NODE_UNIT)) {
       throw CommandFailure.refused(
-          file + " is a node certificate; renew it with --node, or choose another user name");
+          file
+              + " belongs to a node; renew it with --node or --mirror, or choose another user"
+              + " name");
     }
   }
 
@@ -233,7 +251,12 @@ final class CertsCreateCommand extends Subcommand {
         (name, pair) -> {
           var summary = new CertificateSummary(pair.certificate());
           var hosts = Certificates.hosts(pair.certificate());
-          var kind = name.equals(CA) ? "ca" : hosts.isEmpty() ? "client" : "node";
+          var kind =
+              name.equals(CA)
+                  ? "ca"
+                  : hosts.isEmpty()
+                      ? "client"
+                      : Certificates.isMirror(pair.certificate()) ? "mirror" : "node";
           var certificate = directory.certificate(name);
           var key = directory.key(name);
           table.row(

@@ -74,6 +74,18 @@ class CertsCommandsTest {
   }
 
   @Test
+  void aMirrorCertificateStaysOneUntilItIsRenewedAsANode() {
+    certs(ExitCode.OK, "create --mirror m1=eu1,10.0.0.1 --mirror m2");
+    certs(ExitCode.OK, "create --renew");
+    assertTrue(Certificates.isMirror(tls.read("m1").certificate()));
+    assertEquals(List.of("eu1", "10.0.0.1"), Certificates.hosts(tls.read("m1").certificate()));
+    assertEquals(List.of("m2"), Certificates.hosts(tls.read("m2").certificate()));
+    certs(ExitCode.REFUSED, "create --renew --client m1");
+    certs(ExitCode.OK, "create --renew --node m1=eu1");
+    assertFalse(Certificates.isMirror(tls.read("m1").certificate()));
+  }
+
+  @Test
   void doesNotReplaceACaWhoseKeyIsKeptElsewhere() throws IOException {
     certs(ExitCode.OK, "create");
     Files.delete(tls.key("ca"));

@@ -106,4 +106,17 @@ public record CertificateDirectory(Path path) {
       }
     }
   }
+
+  /**
+   * Creates a mirror's certificate unless it exists. The CA must exist, and the certificate lasts
+   * as long as the CA.
+   *
+   * @param hosts the mirror's host names and addresses
+   */
+  public void createMissingMirror(String name, List<String> hosts) throws IOException {
+    if (contains(name)) return;
+    var authority = authority();
+    var expires = authority.root().certificate().getNotAfter().toInstant();
+    write(name, authority.issueMirror(name, hosts, expires));
+  }
 }

@@ -54,6 +54,12 @@ public sealed interface Credentials {
   record NodeCertificate(String name, X509Certificate certificate) implements Credentials {}
 
   /**
+   * A mirror certificate that was verified during the handshake. It may only read the log, and is
+   * neither a member nor a user.
+   */
+  record MirrorCertificate(String name) implements Credentials {}
+
+  /**
    * A bearer token that has not been verified yet.
    *
    * @param id the token's ID; empty if the token is malformed

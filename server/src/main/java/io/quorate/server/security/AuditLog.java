@@ -113,6 +113,7 @@ public final class AuditLog {
           putIfPresent(record, "common_name", name);
         }
       }
+      case Credentials.MirrorCertificate(String name) -> user = "mirror:" + name;
       case Credentials.NodeCertificate peer ->
           user = Identity.ofNode(peer.name()).principal().name();
       default -> {}

@@ -89,6 +89,12 @@ final class CompiledPolicy {
       }
       case Credentials.ClientCertificate(String user) -> certificate(user);
       case Credentials.NodeCertificate node -> Identity.ofNode(node.name());
+      case Credentials.MirrorCertificate(String name) ->
+          reject(
+              "the certificate of "
+                  + name
+                  + " is a mirror certificate, which does not identify a user; present a client"
+                  + " certificate or a token");
       case Credentials.Delegated(DelegatedCaller client) -> delegated(client);
       case Credentials.Local _ -> Identity.UNIDENTIFIED;
     };

@@ -228,7 +228,7 @@ public final class NodeCertificates {
     return rejection(clientTrust, peer.chain(), false).isEmpty()
         && !peerCa.certificates().equals(List.of(peer.certificate()))
         && Certificates.organizations(peer.certificate()).isEmpty()
-        && Certificates.units(peer.certificate()).isEmpty();
+        && nodeUnits(peer.certificate()).isEmpty();
   }
 
   /** Returns the current identity of a chain whose key was verified in a handshake. */
@@ -240,6 +240,10 @@ public final class NodeCertificates {
             && !Certificates.hosts(leaf).isEmpty()
             && (!fromClientCa || hasSameOrganization(leaf, peer.certificate()))
             && rejection(peerTrust, chain, false).isEmpty();
+    if (Certificates.isMirror(leaf)) {
+      // A mirror of another cluster must not become the user that has its name.
+      return isNode ? new Credentials.MirrorCertificate(nameOf(leaf)) : Credentials.ANONYMOUS;
+    }
     if (isNode) {
       return new Credentials.NodeCertificate(nameOf(leaf), leaf);
     }
@@ -250,7 +254,14 @@ public final class NodeCertificates {
 
   private static boolean hasSameOrganization(X509Certificate a, X509Certificate b) {
     return Certificates.organizations(a).equals(Certificates.organizations(b))
-        && Certificates.units(a).equals(Certificates.units(b));
+        && nodeUnits(a).equals(nodeUnits(b));
+  }
+
+  /** Returns the organizational units that the members and mirrors of a cluster have in common. */
+  private static List<String> nodeUnits(X509Certificate certificate) {
+    return Certificates.units(certificate).stream()
+        .filter(unit -> !unit.equals(Certificates.MIRROR_UNIT))
+        .toList();
   }
 
   private static String nameOf(X509Certificate node) {

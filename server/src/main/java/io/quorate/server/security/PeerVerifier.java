@@ -76,6 +76,16 @@ public final class PeerVerifier {
     return call;
   }
 
+  /**
+   * Checks that a new call comes from a node or a mirror, and is otherwise like {@link #startCall}.
+   */
+  public Call startShippingCall(
+      String method, @Nullable SocketAddress remote, @Nullable SSLSession session) {
+    var call = new Call(method, remote, security.identify(session));
+    call.check(() -> security.requirePeerOrMirror(call.credentials));
+    return call;
+  }
+
   /** Checks the messages of one call. Not thread-safe. */
   public final class Call {
     private final String method;

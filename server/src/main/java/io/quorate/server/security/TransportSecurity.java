@@ -11,6 +11,7 @@ import io.quorate.server.api.Credentials;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TlsMode;
+import io.quorate.tls.Certificates;
 import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -224,6 +225,13 @@ public final class TransportSecurity {
     if (isPeer(connection)) {
       return;
     }
+    if (connection instanceof Credentials.MirrorCertificate(String name)) {
+      throw RequestException.of(
+          ErrorCode.PERMISSION_DENIED,
+          Outcome.NOT_APPLIED,
+          "this call requires a node certificate, but the certificate of %s is a mirror certificate, which can only read the log"
+              .formatted(name));
+    }
     throw connection instanceof Credentials.ClientCertificate(String user)
         ? RequestException.of(
             ErrorCode.PERMISSION_DENIED,
@@ -254,6 +262,30 @@ public final class TransportSecurity {
           "the certificate of %s is not valid for node %s at %s; each node must use its own certificate"
               .formatted(node.name(), name, host));
     }
+  }
+
+  /**
+   * Checks that a connection may read the log, as members and mirrors may.
+   *
+   * @throws RequestException if it may not
+   */
+  public void requirePeerOrMirror(Credentials connection) {
+    if (!(connection instanceof Credentials.MirrorCertificate)) {
+      requirePeer(connection);
+    }
+  }
+
+  /**
+   * Returns a warning for a member that has a mirror certificate, as it does after a mirror was
+   * promoted.
+   */
+  public Optional<String> mirrorCertificateWarning() {
+    return Optional.ofNullable(certificates)
+        .filter(current -> Certificates.isMirror(current.peer().certificate()))
+        .map(
+            _ ->
+                "this node has a mirror certificate, which other members refuse; replace it with a"
+                    + " node certificate (`quorate certs create --renew --node NAME=HOST`)");
   }
 
   /** Returns the TLS fields of the node's status. */

@@ -19,6 +19,7 @@ import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
@@ -113,6 +114,25 @@ class PeerTlsTest {
       assertDenied("is a client certificate", call(client, method, null));
     }
     log.awaitMessage("refused a node-to-node call from 127.0.0.1:");
+  }
+
+  @Test
+  void aMirrorCertificateIsValidOnlyForLogShipping() throws Exception {
+    listen(n1, TlsMode.REQUIRE);
+    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, EXPIRY));
+    for (MethodDescriptor<?, ?> method : NodeGrpc.getServiceDescriptor().getMethods()) {
+      assertDenied("is a mirror certificate", call(mirror, method, null));
+    }
+    ManagedChannel anonymous = connect(null);
+    ManagedChannel client = connect(ca.issueClient("admin", EXPIRY));
+    for (MethodDescriptor<?, ?> method : LogShippingGrpc.getServiceDescriptor().getMethods()) {
+      assertEquals(Status.Code.UNAUTHENTICATED, call(anonymous, method, null).getCode());
+      assertDenied("is a client certificate", call(client, method, null));
+    }
+    for (ManagedChannel accepted : List.of(mirror, connect(ca.issueNode("n2", LOOPBACK, EXPIRY)))) {
+      Status status = call(accepted, LogShippingGrpc.getTailMethod(), null);
+      assertTrue(status.toString().contains("n1 is not serving"), status.toString());
+    }
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.quorate.proto.internal.v1.DelegatedCaller;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ChangePolicyReply;
@@ -107,7 +108,9 @@ class AccessControlTest {
 
   @Test
   void everyMethodRouteAndFormHasACase() throws Exception {
-    Set<String> known = new HashSet<>(List.of(NodeGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME));
+    Set<String> known =
+        new HashSet<>(
+            List.of(NodeGrpc.SERVICE_NAME, LogShippingGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME));
     PROTECTED_SERVICES.forEach(service -> known.add(service.getName()));
     assertEquals(
         known,
@@ -249,6 +252,24 @@ class AccessControlTest {
                       "action=quorate.internal.v1.Node/Hello")
                   .isEmpty();
             });
+  }
+
+  @Test
+  void aMirrorCertificateIsNeverAUser() throws Exception {
+    TestClient mirror = cluster.connect(cluster.leader(), cluster.mirrorCertificate("admin"));
+    for (var service : PROTECTED_SERVICES) {
+      for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        assertEquals("UNAUTHENTICATED", mirror.call(method, "").code(), method.toString());
+      }
+    }
+    var asAdmin = new Metadata();
+    asAdmin.put(
+        Metadata.Key.of("quorate-caller-bin", Metadata.BINARY_BYTE_MARSHALLER),
+        DelegatedCaller.newBuilder().setUser("admin").build().toByteArray());
+    assertEquals(
+        "UNAUTHENTICATED",
+        mirror.open(AuthGrpc.getWhoAmIMethod(), asAdmin).send("").finish().code());
+    assertEquals("OK", mirror.call(LogShippingGrpc.getStatusMethod(), "").code());
   }
 
   @Test

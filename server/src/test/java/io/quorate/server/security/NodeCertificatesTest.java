@@ -16,6 +16,7 @@ import io.quorate.server.api.Credentials;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.tls.CertificateAuthority;
+import io.quorate.tls.Certificates;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.Pem;
 import io.quorate.tls.TlsConfigException;
@@ -223,6 +224,22 @@ class NodeCertificatesTest {
 
   private Credentials identify(CertifiedKey pair) {
     return load().certificates().identify(pair.chain());
+  }
+
+  @Test
+  void membersAndMirrorsRecognizeEachOther() throws Exception {
+    trust("tls.ca_path", CA);
+    for (CertifiedKey own :
+        List.of(node(CA, "n1"), CA.issueMirror("n1", List.of(HOST), NEXT_YEAR))) {
+      use("tls.", own);
+      assertIsNode(node(CA, "n2"));
+      assertEquals(
+          new Credentials.MirrorCertificate("m2"),
+          identify(CA.issueMirror("m2", List.of(HOST), NEXT_YEAR)));
+      assertEquals(Credentials.ANONYMOUS, identify(issue("O=other,OU=quorate-mirror,CN=admin")));
+      assertEquals(
+          Certificates.isMirror(own.certificate()), load().mirrorCertificateWarning().isPresent());
+    }
   }
 
   private Path file(String setting) {

@@ -136,6 +136,10 @@ final class SecuredCluster implements AutoCloseable {
     return ca.issueNode(name, List.of("127.0.0.1"), expires);
   }
 
+  CertifiedKey mirrorCertificate(String name) {
+    return ca.issueMirror(name, List.of("127.0.0.1"), expires);
+  }
+
   CertifiedKey clientCertificate(String user) {
     return ca.issueClient(user, expires);
   }

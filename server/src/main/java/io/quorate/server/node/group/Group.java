@@ -86,6 +86,7 @@ public final class Group implements AutoCloseable {
     core.statusFields.add(
         status -> {
           status.addAllSettingWarnings(settingWarnings.current());
+          node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
           status.addAllSettingWarnings(node.security().warnings(Instant.now()));
           status.setSecurity(
               node.security().status().setAuthEnforced(node.authorizer().isEnforced()));

@@ -10,6 +10,7 @@ import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.replication.snapshot.CheckpointServer;
@@ -19,7 +20,8 @@ import io.quorate.server.transport.rpc.GrpcErrorMapper;
 
 /**
  * Requires a node certificate for every call to {@link NodeService}, and checks that it is valid
- * for the sender that each message names. Bearer tokens are ignored.
+ * for the sender that each message names. Bearer tokens are ignored. {@link LogShippingService}
+ * also accepts mirror certificates.
  */
 final class PeerAuthInterceptor implements ServerInterceptor {
   private final PeerVerifier verifier;
@@ -34,12 +36,14 @@ final class PeerAuthInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     PeerVerifier.Call caller;
+    var method = call.getMethodDescriptor();
+    var remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     try {
       caller =
-          verifier.startCall(
-              call.getMethodDescriptor().getFullMethodName(),
-              call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-              call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+          LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+              ? verifier.startShippingCall(method.getFullMethodName(), remote, session)
+              : verifier.startCall(method.getFullMethodName(), remote, session);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }

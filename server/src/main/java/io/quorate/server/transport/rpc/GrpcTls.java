@@ -25,6 +25,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.server.security.DialFailures;
 import io.quorate.server.security.NodeCertificates;
@@ -181,7 +182,9 @@ public final class GrpcTls {
               status.getCode() == Status.Code.UNAUTHENTICATED
                   || status.getCode() == Status.Code.PERMISSION_DENIED;
           // A forwarded call of another service is refused because of its user, not this node.
-          boolean isPeerCall = NodeGrpc.SERVICE_NAME.equals(method.getServiceName());
+          boolean isPeerCall =
+              NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
+                  || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName());
           failures.onFailure(
               address, refused && isPeerCall, status.getDescription(), status.getCause());
           super.onClose(status, trailers);

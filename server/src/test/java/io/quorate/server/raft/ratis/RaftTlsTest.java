@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -27,8 +28,12 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.TlsChannelCredentials;
@@ -103,6 +108,35 @@ class RaftTlsTest {
     log.awaitMessage("it presented no certificate");
     tls.keyManager(ca.issueClient("n2", EXPIRY).keyManager());
     assertEquals(Status.Code.PERMISSION_DENIED, vote(connect(tls), "id2").getCode());
+  }
+
+  @Test
+  void refusesAMirrorCertificateForEveryCall() throws IOException {
+    start(TlsMode.REQUIRE);
+    n2.write(ca.issueMirror("n2", TlsNodeFiles.LOOPBACK, EXPIRY), ca.anchors());
+    ManagedChannel channel = dial(n2.security(TlsMode.REQUIRE));
+    for (var method : RaftServerProtocolServiceGrpc.getServiceDescriptor().getMethods()) {
+      Status status = callWithoutRequest(channel, method);
+      assertEquals(Status.Code.PERMISSION_DENIED, status.getCode(), method.toString());
+      assertTrue(status.toString().contains("is a mirror certificate"), status.toString());
+    }
+  }
+
+  private static <Q, R> Status callWithoutRequest(
+      ManagedChannel channel, MethodDescriptor<Q, R> method) {
+    var closed = new CompletableFuture<Status>();
+    ClientCall<Q, R> call =
+        channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS));
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            closed.complete(status);
+          }
+        },
+        new Metadata());
+    call.halfClose();
+    return closed.join();
   }
 
   @Test
