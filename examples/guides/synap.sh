@@ -59,10 +59,10 @@ eventually 'curl -sf -X POST http://127.0.0.1:15500/kv/set \
 eventually 'curl -sf http://127.0.0.1:15510/kv/get/user:1 | grep "John Doe"'
 eventually 'curl -sf http://127.0.0.1:15520/kv/get/user:1 | grep "John Doe"'
 
-# Monitoring (metric names start with quorate_, and times are in seconds)
+# Monitoring
 curl -sf http://127.0.0.1:15500/metrics | grep replication >/dev/null
 curl -sf http://127.0.0.1:15510/metrics | grep replication_lag_operations
-curl -sf http://127.0.0.1:15510/metrics | grep replication_lag_seconds
+eventually 'curl -sf http://127.0.0.1:15510/metrics | grep replication_lag_ms | grep -v ^#'
 
 # Manual Failover: stop the master and promote a replica. No configuration change or restart is needed.
 kill %1 && wait %1 || true

@@ -58,6 +58,7 @@ public final class Metrics implements AutoCloseable {
    */
   private static final Map<String, MeterRegistry> NODES = new ConcurrentHashMap<>();
 
+  private final String node;
   private final String peerId;
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -80,6 +81,7 @@ public final class Metrics implements AutoCloseable {
    * @param peerId this node's Raft peer ID
    */
   public Metrics(String cluster, String node, String peerId) {
+    this.node = node;
     this.peerId = peerId;
     registry.config().commonTags("cluster", cluster, "node", node);
     for (var binder :
@@ -131,11 +133,11 @@ public final class Metrics implements AutoCloseable {
   /** Registers the gauges for the Raft term, role, voters and indexes. */
   public void raft(Consensus replicator, StateAccess state) {
     gauge("quorate.raft.term", "Current Raft term", replicator, it -> it.leadership().term());
-    gauge(
-        "quorate.raft.leader",
-        "1 if this node is the leader",
-        replicator,
-        it -> it.leadership().isLeader() ? 1 : 0);
+    Gauge.builder(
+            "quorate.raft.leader", retain(replicator), it -> it.leadership().isLeader() ? 1 : 0)
+        .tag("node_id", node)
+        .description("1 if this node is the leader; `node_id` repeats the node's name")
+        .register(registry);
     gauge(
         "quorate.raft.leader.ready",
         "1 if this node is the leader and is ready to serve",
@@ -204,6 +206,8 @@ public final class Metrics implements AutoCloseable {
       LongSupplier bytesReceived) {
     MultiGauge seconds =
         lagGauge("seconds", "Age of the oldest committed entry that the replica has not applied");
+    MultiGauge millis =
+        lagGauge("ms", "The same lag as `quorate_replication_lag_seconds`, in milliseconds");
     MultiGauge entries =
         lagGauge(
             "entries",
@@ -219,6 +223,7 @@ public final class Metrics implements AutoCloseable {
         () -> {
           List<ReplicaStatus> now = replicas.get();
           fill(seconds, now, it -> it.getLagMs() >= 0, it -> it.getLagMs() / 1e3);
+          fill(millis, now, it -> it.getLagMs() >= 0, ReplicaStatus::getLagMs);
           fill(entries, now, ReplicaStatus::hasLagEntries, ReplicaStatus::getLagEntries);
           fill(missing, now, ReplicaStatus::hasLagOperations, ReplicaStatus::getLagOperations);
           fill(bytes, now, ReplicaStatus::hasLagBytes, ReplicaStatus::getLagBytes);

@@ -69,14 +69,15 @@ class MetricsTest {
   void raftGaugesAreReadOnEachScrape() {
     FakeRaft raft = new FakeRaft();
     metrics.raft(raft, raft);
+    String leader = "quorate_raft_leader{cluster=\"shop\",node=\"n1\",node_id=\"n1\"}";
     assertSample("quorate_raft_term" + TAGS, "3.0");
-    assertSample("quorate_raft_leader" + TAGS, "1.0");
+    assertSample(leader, "1.0");
     assertSample("quorate_raft_commit_index" + TAGS, "12.0");
     assertSample("quorate_applied_index" + TAGS, "11.0");
     assertSample("quorate_durable_index" + TAGS, "7.0");
     raft.leadership = new Leadership(Role.FOLLOWER, 4, "id-2", false);
     assertSample("quorate_raft_term" + TAGS, "4.0");
-    assertSample("quorate_raft_leader" + TAGS, "0.0");
+    assertSample(leader, "0.0");
   }
 
   @Test
@@ -100,7 +101,15 @@ class MetricsTest {
     AtomicReference<List<ReplicaStatus>> replicas =
         new AtomicReference<>(List.of(n2.build(), n3.build()));
     metrics.replication(replicas::get, () -> 99, () -> 4096, () -> 0);
-    Map.of("lag_operations", "30.0", "catch_up_seconds", "1.5", "connected", "1.0")
+    Map.of(
+            "lag_ms",
+            "500.0",
+            "lag_operations",
+            "30.0",
+            "catch_up_seconds",
+            "1.5",
+            "connected",
+            "1.0")
         .forEach(
             (name, value) ->
                 assertSample(
