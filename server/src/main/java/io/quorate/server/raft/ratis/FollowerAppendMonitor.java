@@ -17,6 +17,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether this follower accepts the leader's entries. Heartbeats alone do not show that:
@@ -29,7 +31,10 @@ final class FollowerAppendMonitor implements ServerInterceptor {
    */
   static final Duration MISMATCH_GRACE = Duration.ofSeconds(1);
 
+  private static final Logger LOG = LoggerFactory.getLogger(FollowerAppendMonitor.class);
+
   private final LongSupplier nanoTime;
+  private final SyncDetector syncs;
 
   @GuardedBy("this")
   private boolean everMatched;
@@ -46,6 +51,12 @@ final class FollowerAppendMonitor implements ServerInterceptor {
 
   FollowerAppendMonitor(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
+    this.syncs = new SyncDetector(nanoTime);
+  }
+
+  /** Records that this node fetches a checkpoint, so that no partial sync is logged after it. */
+  void onFullSync() {
+    var _ = syncs.onFullSync();
   }
 
   /**
@@ -77,7 +88,29 @@ final class FollowerAppendMonitor implements ServerInterceptor {
    * A pending AppendEntries request. A successful reply proves that the logs match up to {@code
    * index}.
    */
-  private record Request(long index, boolean hasEntries) {}
+  private record Request(long index, int entries, long commitIndex) {
+    boolean hasEntries() {
+      return entries > 0;
+    }
+  }
+
+  private void logPartialSync(Request request, AppendEntriesReplyProto reply) {
+    boolean matched = reply.getResult() == AppendResult.SUCCESS;
+    long needed = matched ? request.index() + 1 - request.entries() : reply.getNextIndex();
+    syncs.onReply(needed, request.commitIndex(), matched);
+    if (!matched || !request.hasEntries()) {
+      return;
+    }
+    syncs
+        .onAppended(request.index() + 1)
+        .ifPresent(
+            sync ->
+                LOG.info(
+                    "partial sync: this node lacks {} entries from index {}, and the leader's log"
+                        + " still has them",
+                    sync.entries(),
+                    sync.firstIndex()));
+  }
 
   private synchronized void onReply(Request request, AppendResult result) {
     if (result == AppendResult.SUCCESS) {
@@ -108,6 +141,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
               Request request = pending.remove(reply.getServerReply().getCallId());
               if (request != null) {
                 onReply(request, reply.getResult());
+                if (reply.getResult() != AppendResult.NOT_LEADER) {
+                  logPartialSync(request, reply);
+                }
               }
             }
             super.sendMessage(message);
@@ -136,7 +172,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
               count > 0
                   ? append.getEntries(count - 1).getIndex()
                   : append.getPreviousLog().getIndex();
-          pending.put(append.getServerRequest().getCallId(), new Request(index, count > 0));
+          pending.put(
+              append.getServerRequest().getCallId(),
+              new Request(index, count, append.getLeaderCommit()));
         }
         super.onMessage(message);
       }

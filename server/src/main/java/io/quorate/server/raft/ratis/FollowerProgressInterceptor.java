@@ -2,8 +2,11 @@ package io.quorate.server.raft.ratis;
 
 import io.quorate.server.raft.ReplicationTracker;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -13,12 +16,18 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Wraps Ratis' leader state for one log appender, and reports the follower's acknowledgments to the
  * {@link ReplicationTracker}. Called on Ratis' gRPC and appender threads.
  */
 final class FollowerProgressInterceptor implements LeaderState {
+  private static final Logger LOG = LoggerFactory.getLogger(FollowerProgressInterceptor.class);
+
+  private final SyncDetector syncs = new SyncDetector(System::nanoTime);
+  private final Supplier<Optional<String>> name;
   private final LeaderState delegate;
   private final ReplicationTracker tracker;
   private final ReplicationTracker.Member member;
@@ -30,7 +39,9 @@ final class FollowerProgressInterceptor implements LeaderState {
       ReplicationTracker tracker,
       ReplicationTracker.Member member,
       RaftServer.Division division,
-      LongUnaryOperator highWatermark) {
+      LongUnaryOperator highWatermark,
+      Supplier<Optional<String>> name) {
+    this.name = name;
     this.highWatermark = highWatermark;
     this.delegate = delegate;
     this.tracker = tracker;
@@ -56,6 +67,47 @@ final class FollowerProgressInterceptor implements LeaderState {
   public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
     delegate.onAppendEntriesReply(appender, reply);
     tracker.onReply(member, appender.getFollower().getMatchIndex());
+    if (reply.getResult() == AppendResult.NOT_LEADER) {
+      return;
+    }
+    boolean matched = reply.getResult() == AppendResult.SUCCESS;
+    syncs.onReply(reply.getNextIndex(), division.getRaftLog().getLastCommittedIndex(), matched);
+    if (matched && !reply.getIsHearbeat()) {
+      syncs.onAppended(reply.getNextIndex()).ifPresent(this::logPartialSync);
+    }
+  }
+
+  private void logPartialSync(SyncDetector.PartialSync sync) {
+    name.get()
+        .ifPresent(
+            peer ->
+                LOG.info(
+                    "partial sync of {}: it lacks {} entries from index {}, and the log still has"
+                        + " them",
+                    peer,
+                    sync.entries(),
+                    sync.firstIndex()));
+  }
+
+  /**
+   * Logs why the follower is asked to fetch a checkpoint. Ratis also offers one to every new
+   * member, which declines it if the log is sufficient.
+   */
+  void onCheckpointNotice(FollowerInfo follower) {
+    long start = division.getRaftLog().getStartIndex();
+    long next = follower.getNextIndex();
+    if (start > 0 && next <= start && syncs.onFullSync()) {
+      name.get()
+          .ifPresent(
+              peer ->
+                  LOG.info(
+                      "{} needs a full sync: it lacks the entries from index {}, and the log has"
+                          + " been purged up to index {} (see replication.log_size and"
+                          + " raft.log_retention_bytes)",
+                      peer,
+                      next,
+                      start - 1));
+    }
   }
 
   @Override

@@ -61,7 +61,12 @@ public final class QuorateRpcType implements RpcType {
           tracker.onFollowerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
       FollowerProgressInterceptor tracking =
           new FollowerProgressInterceptor(
-              state, tracker, member, division, group.host()::cappedCommitIndex);
+              state,
+              tracker,
+              member,
+              division,
+              group.host()::cappedCommitIndex,
+              () -> group.memberName().apply(follower.getId().toString()));
       // When Ratis restarts replication to an existing member, it treats the member as new and
       // still catching up. Mark the member as caught up again, so that membership changes do not
       // wait for it.
@@ -97,6 +102,7 @@ public final class QuorateRpcType implements RpcType {
   }
 
   private static final class Appender extends GrpcLogAppender {
+    private final FollowerProgressInterceptor progress;
     private final long intervalMs;
     private final DiskFence fence;
     private final LongUnaryOperator highWatermark;
@@ -119,12 +125,13 @@ public final class QuorateRpcType implements RpcType {
 
     Appender(
         RaftServer.Division division,
-        LeaderState state,
+        FollowerProgressInterceptor state,
         FollowerInfo follower,
         long intervalMs,
         DiskFence fence,
         LongUnaryOperator highWatermark) {
       super(division, state, follower);
+      this.progress = state;
       this.term = division.getInfo().getCurrentTerm();
       this.highWatermark = highWatermark;
       this.intervalMs = intervalMs;
@@ -149,6 +156,7 @@ public final class QuorateRpcType implements RpcType {
 
     @Override
     public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(TermIndex first) {
+      progress.onCheckpointNotice(getFollower());
       return CheckpointNotice.of(getServer(), getFollowerId(), term, first);
     }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.PeerConnections;
@@ -73,6 +74,7 @@ public final class RaftServerHost implements AutoCloseable {
    * The per-group objects that Ratis' threads need. They are registered before the Raft group is
    * opened and remain until {@link RaftServerHost#unregister} is called.
    *
+   * @param memberName returns the name of a peer for log messages, or empty to log none about it
    * @param canAppendInline whether appends can be processed on the event loop; see {@link
    *     AppendRequestExecutor}
    * @param interceptors the interceptors for incoming calls to this group; the last in the list
@@ -82,6 +84,7 @@ public final class RaftServerHost implements AutoCloseable {
       RaftSettings settings,
       StateMachineHost host,
       ReplicationTracker tracker,
+      Function<String, Optional<String>> memberName,
       DiskFence fence,
       BooleanSupplier canAppendInline,
       List<ServerInterceptor> interceptors) {}

@@ -172,6 +172,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             settings,
             callbacks,
             tracker,
+            id -> Optional.of(membership().nameOf(id)),
             fence,
             () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(

@@ -159,6 +159,7 @@ final class StateMachineCallbacks implements StateMachineHost {
     if (source.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    appendMonitor.onFullSync();
     LOG.info(
         "full sync from {}: its log no longer has the entries after index {}",
         source.get().name(),

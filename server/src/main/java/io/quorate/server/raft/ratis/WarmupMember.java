@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -66,6 +67,7 @@ public final class WarmupMember implements Consensus, ElectionControl {
               settings,
               host,
               new ReplicationTracker(Runnable::run),
+              _ -> Optional.empty(),
               new DiskFence(),
               () -> false,
               List.of(appends)));

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -50,6 +51,7 @@ class PromotedLearnerTest {
                 TestRatis.settings(directory.resolve("raft"), port, Duration.ofSeconds(1)),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
+                _ -> Optional.empty(),
                 new DiskFence(),
                 () -> true,
                 List.of(new PromotedLearner(this::division))));

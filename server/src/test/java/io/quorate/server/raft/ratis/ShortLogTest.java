@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
@@ -43,6 +44,7 @@ class ShortLogTest {
             TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5)),
             TestRatis.host(directory.resolve("state")),
             new ReplicationTracker(Runnable::run),
+            _ -> Optional.empty(),
             new DiskFence(),
             () -> true,
             List.of()));

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.ratis.server.RaftServer;
 import org.awaitility.Awaitility;
@@ -38,6 +39,7 @@ class SingleVoterTest {
                 TestRatis.settings(directory.resolve("raft"), port, NEVER),
                 TestRatis.host(directory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
+                _ -> Optional.empty(),
                 new DiskFence(),
                 () -> false,
                 List.of()));

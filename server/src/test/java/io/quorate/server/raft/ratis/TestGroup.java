@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -57,6 +58,7 @@ final class TestGroup implements AutoCloseable {
                 settings,
                 hosts.apply(memberDirectory.resolve("state")),
                 new ReplicationTracker(Runnable::run),
+                _ -> Optional.empty(),
                 fence,
                 () -> false,
                 List.of()));
