@@ -21,6 +21,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +61,9 @@ public final class Bootstrap {
    */
   private volatile long listenDeadlineNanos = System.nanoTime();
 
+  /** The latest response from {@code replication.primary_address}, or null if there was none. */
+  private volatile @Nullable HelloReply primaryAddressReply;
+
   private long loggedAt = System.nanoTime() - LOG_INTERVAL.toNanos();
 
   public Bootstrap(
@@ -98,7 +102,30 @@ public final class Bootstrap {
         role(group),
         group.groupId(),
         group.peers().stream().map(GroupSpec.Member::name).toList());
+    cascadeAdvice().ifPresent(advice -> LOG.info("{}", advice));
     return group;
+  }
+
+  /**
+   * Returns an explanation if {@code replication.primary_address} names a replica. That is normal
+   * after a failover, but the operator may also have expected this node to follow that replica.
+   */
+  private Optional<String> cascadeAdvice() {
+    return Optional.ofNullable(primaryAddressReply)
+        .filter(
+            reply ->
+                !profile.intended().equals("witness")
+                    && !reply.getSelf().getIntendedRole().equals("witness"))
+        .filter(reply -> !reply.getLeaderGrpc().isEmpty())
+        .filter(reply -> !reply.getLeaderGrpc().equals(reply.getSelf().getGrpc()))
+        .map(
+            reply ->
+                "replication.primary_address (master_address) names the replica %s. This node joined the cluster as a member, and replicates directly from the primary at %s. To cascade from %s instead, start a node that has an empty data directory with `mirror.upstreams: [%s]` in place of replication.role and replication.primary_address"
+                    .formatted(
+                        reply.getSelf().getName(),
+                        reply.getLeaderGrpc(),
+                        reply.getSelf().getName(),
+                        reply.getSelf().getGrpc()));
   }
 
   private GroupSpec discover() throws InterruptedException {
@@ -320,6 +347,12 @@ public final class Bootstrap {
                 .ifPresent(
                     helloReply ->
                         response.put(name, new BootstrapState.TimedReply(helloReply, sentAt))));
+    response.forEach(
+        (name, timed) -> {
+          if (profile.isNameless(name)) {
+            primaryAddressReply = timed.reply();
+          }
+        });
     return response;
   }
 
