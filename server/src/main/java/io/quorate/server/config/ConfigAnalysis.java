@@ -3,21 +3,15 @@ package io.quorate.server.config;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
 
 /**
  * Derives the failure behavior and memory use that a configuration implies, for {@code quorate
  * config explain}.
- *
- * @param writeBytesPerSecond the assumed growth rate of the Raft log; at least 1
  */
-record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
-  ConfigAnalysis {
-    if (writeBytesPerSecond < 1) {
-      throw new IllegalArgumentException(
-          "write rate must be at least 1 byte per second; found " + writeBytesPerSecond);
-    }
-  }
-
+record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   /**
    * Returns the shortest time to detect a leader failure, which applies if the leader fails just
    * before its next heartbeat.
@@ -47,9 +41,15 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
    * snapshot.
    */
   Duration maxOutageCoveredByLog() {
-    Duration bySize = Duration.ofSeconds(config.raft().logRetentionBytes() / writeBytesPerSecond);
-    Duration byTime = config.raft().logRetentionTime();
-    return bySize.compareTo(byTime) < 0 ? bySize : byTime;
+    return Collections.min(
+        List.of(
+            config.raft().logRetentionTime(),
+            timeToFill(config.raft().logRetentionBytes(), rate.bytesPerSecond()),
+            timeToFill(config.replication().logSize(), rate.operationsPerSecond())));
+  }
+
+  private static Duration timeToFill(long limit, long perSecond) {
+    return Duration.ofSeconds(perSecond == 0 ? Long.MAX_VALUE : limit / perSecond);
   }
 
   /**
@@ -70,7 +70,8 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
     %s
     Disk       A leader steps down if its disk accepts no writes for %s, and the node resumes when the disk recovers.
     Failures   %s
-    Outage     The log retains %s for up to %s: at %s of writes per second, a node can be offline for %s and still
+    Outage     The log retains up to %s and %s operations for up to %s.
+               At %s, a node can be offline for %s and still
                catch up from the log. After a longer outage, it downloads a checkpoint.
     Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
                in addition to the heap that the rest of the JVM needs.
@@ -82,14 +83,25 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
             UnitParser.print(config.disk().stallTimeout()),
             config.replication().hasPrimary() ? failuresWithPrimary() : failures(),
             UnitParser.print(config.raft().logRetentionBytes()),
+            String.format(Locale.ROOT, "%,d", config.replication().logSize()),
             UnitParser.print(config.raft().logRetentionTime()),
-            UnitParser.print(writeBytesPerSecond),
+            writeRate(),
             rounded(maxOutageCoveredByLog()),
             UnitParser.print(memoryBytes()),
             encryption(),
             config.auth().required()
                 ? "Access control is always enforced."
                 : "Access control is enforced only after `quorate auth enable`.");
+  }
+
+  private String writeRate() {
+    return rate.measured()
+        ? String.format(
+            Locale.ROOT,
+            "the present rate of %,d operations and %,d bytes per second",
+            rate.operationsPerSecond(),
+            rate.bytesPerSecond())
+        : "an assumed " + UnitParser.print(rate.bytesPerSecond()) + " of writes per second";
   }
 
   private String encryption() {
@@ -213,7 +225,11 @@ record ConfigAnalysis(NodeConfig config, long writeBytesPerSecond) {
         .put("stall_timeout_ms", config.disk().stallTimeout().toMillis())
         .put("voters", voters())
         .put("failures_tolerated", failuresTolerated())
-        .put("write_bytes_per_second", writeBytesPerSecond)
+        .put("write_bytes_per_second", rate.bytesPerSecond())
+        .put(
+            "write_operations_per_second",
+            rate.measured() ? Long.valueOf(rate.operationsPerSecond()) : null)
+        .put("write_rate_measured", rate.measured())
         .put("outage_covered_seconds", maxOutageCoveredByLog().toSeconds())
         .put("memory_bytes", memoryBytes());
   }

@@ -12,36 +12,17 @@ import org.jspecify.annotations.Nullable;
  * value and their combined effect.
  */
 public final class ConfigExplainer {
-  /**
-   * The write rate (1 MiB per second) that is assumed by default when estimating how long a node
-   * can be offline and still catch up from the log.
-   */
-  public static final long ASSUMED_WRITE_BYTES_PER_SECOND = 1 << 20;
-
   private ConfigExplainer() {}
 
   /**
-   * Returns the text report for this process's environment and the default write rate. Throws
+   * Returns a human-readable table of all settings, followed by an analysis of their effect. Throws
    * {@link ConfigException} if the configuration is invalid.
    */
-  public static String explain(@Nullable Path file, Map<String, String> overrides) {
-    return explain(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
-  }
-
-  /**
-   * Returns the JSON report for this process's environment and the default write rate. Throws
-   * {@link ConfigException} if the configuration is invalid.
-   */
-  public static ObjectNode explainJson(@Nullable Path file, Map<String, String> overrides) {
-    return explainJson(file, System.getenv(), overrides, ASSUMED_WRITE_BYTES_PER_SECOND);
-  }
-
-  /** Returns a human-readable table of all settings, followed by an analysis of their effect. */
   public static String explain(
       @Nullable Path file,
       Map<String, String> environment,
       Map<String, String> overrides,
-      long writeBytesPerSecond) {
+      WriteRate rate) {
     ConfigSources sources = new ConfigSources(file, environment, overrides);
     ResolvedSettings settings = SettingResolver.resolve(sources);
     int keyWidth = SettingCatalog.ALL.stream().mapToInt(key -> key.name().length()).max().orElse(0);
@@ -58,7 +39,7 @@ public final class ConfigExplainer {
     }
     settings.warnings().forEach(warning -> text.append('\n').append(warning));
     return text.append(settings.warnings().isEmpty() ? "\n" : "\n\n")
-        .append(new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).text())
+        .append(new ConfigAnalysis(NodeConfig.of(settings, sources), rate).text())
         .toString();
   }
 
@@ -70,7 +51,7 @@ public final class ConfigExplainer {
       @Nullable Path file,
       Map<String, String> environment,
       Map<String, String> overrides,
-      long writeBytesPerSecond) {
+      WriteRate rate) {
     ConfigSources sources = new ConfigSources(file, environment, overrides);
     ResolvedSettings settings = SettingResolver.resolve(sources);
     ObjectNode document = JsonNodeFactory.instance.objectNode();
@@ -84,9 +65,7 @@ public final class ConfigExplainer {
           .put("meaning", key.description());
     }
     settings.warnings().forEach(document.putArray("obsolete")::add);
-    document.set(
-        "meaning",
-        new ConfigAnalysis(NodeConfig.of(settings, sources), writeBytesPerSecond).json());
+    document.set("meaning", new ConfigAnalysis(NodeConfig.of(settings, sources), rate).json());
     return document;
   }
 

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigExplainerTest {
   private static final Map<String, String> ENVIRONMENT = Map.of("QUORATE_CLUSTER", "shop");
-  private static final long MIB = 1 << 20;
 
   @TempDir Path directory;
   private Path file;
@@ -38,7 +37,7 @@ class ConfigExplainerTest {
 
   @Test
   void showsTheSourceOfEveryValue() {
-    String text = explain(Map.of("raft.log_retention_time", "12h"), MIB);
+    String text = explain(Map.of("raft.log_retention_time", "12h"), WriteRate.ASSUMED);
     assertRow(text, "cluster", "shop", "QUORATE_CLUSTER");
     assertRow(text, "node.name", "n1", file + ":2");
     assertRow(text, "raft.log_retention_time", "12h", "--set raft.log_retention_time");
@@ -53,11 +52,12 @@ class ConfigExplainerTest {
 
   @Test
   void explainsTheEffectOfTheSettings() {
-    String text = explain(Map.of(), MIB);
+    String text = explain(Map.of(), WriteRate.ASSUMED);
     assertContains(text, "is detected after 100ms to 600ms");
     assertContains(text, "steps down after 300ms");
     assertContains(text, "3 initial voters, a majority is 2: 1 may fail.");
-    assertContains(text, "The log retains 512MiB for up to 1d: at 1MiB of writes per second");
+    assertContains(text, "The log retains up to 512MiB and 1,000,000,000 operations for up to 1d.");
+    assertContains(text, "At an assumed 1MiB of writes per second");
     assertContains(text, "can be offline for 8 min");
     assertContains(text, "These settings use up to 252MiB");
   }
@@ -70,9 +70,9 @@ class ConfigExplainerTest {
     "replication.on_demotion, TOKEN=s3cret notify, (hidden)"
   })
   void hidesCredentials(String key, String value, String shown) {
-    String text = ConfigExplainer.explain(file, ENVIRONMENT, Map.of(key, value), MIB);
+    String text = ConfigExplainer.explain(file, ENVIRONMENT, Map.of(key, value), WriteRate.ASSUMED);
     assertContains(text, shown);
-    text += ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(key, value), MIB);
+    text += ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(key, value), WriteRate.ASSUMED);
     assertFalse(text.contains("s3cret"), text);
   }
 
@@ -82,7 +82,9 @@ class ConfigExplainerTest {
     String error =
         assertThrows(
                 ConfigException.class,
-                () -> ConfigExplainer.explain(file, ENVIRONMENT, Map.of(key, value), MIB))
+                () ->
+                    ConfigExplainer.explain(
+                        file, ENVIRONMENT, Map.of(key, value), WriteRate.ASSUMED))
             .toString();
     assertContains(error, key + ": expected");
     assertFalse(error.contains("s3cret"), error);
@@ -95,12 +97,12 @@ class ConfigExplainerTest {
             Map.of(
                 "members",
                 "n1=127.0.0.1:7400,n2=127.0.0.1:7410,n3=127.0.0.1:7420,n4=127.0.0.1:7430"),
-            MIB),
+            WriteRate.ASSUMED),
         "4 initial voters, a majority is 3: 1 may fail. An even number of voters tolerates no more"
             + " failures than 3 would.");
-    assertContains(explain(Map.of("members", ""), MIB), "waits until it is added");
+    assertContains(explain(Map.of("members", ""), WriteRate.ASSUMED), "waits until it is added");
     assertContains(
-        explain(Map.of("members", "n1=127.0.0.1:7400"), MIB),
+        explain(Map.of("members", "n1=127.0.0.1:7400"), WriteRate.ASSUMED),
         "1 initial voter, a majority is 1: none may fail.");
   }
 
@@ -117,7 +119,10 @@ class ConfigExplainerTest {
   void explainsAPrimaryFailureInEachMode(String mode, String expected) {
     String text =
         ConfigExplainer.explain(
-            null, Map.of(), Map.of("replication.role", "primary", "replication.mode", mode), MIB);
+            null,
+            Map.of(),
+            Map.of("replication.role", "primary", "replication.mode", mode),
+            WriteRate.ASSUMED);
     assertContains(text, "Failures Mode " + mode + ": ");
     assertContains(text, expected);
     assertContains(text, "no replica is promoted automatically");
@@ -126,20 +131,31 @@ class ConfigExplainerTest {
 
   @Test
   void limitsTheOutageByRetentionTimeAtALowWriteRate() {
-    assertContains(explain(Map.of(), 1024), "can be offline for 24 h");
+    assertContains(explain(Map.of(), new WriteRate(1024, 4, true)), "can be offline for 24 h");
+  }
+
+  @Test
+  void limitsTheOutageByTheLogSizeAtThePresentRate() {
+    Map<String, String> settings = Map.of("replication.log_size", "60000");
+    assertContains(
+        explain(settings, new WriteRate(20_000, 100, true)),
+        "At the present rate of 100 operations and 20,000 bytes per second, a node can be offline"
+            + " for 10 min");
+    assertContains(explain(settings, new WriteRate(0, 0, true)), "can be offline for 24 h");
   }
 
   @Test
   void reportsObsoleteSettings() throws IOException {
     Map<String, String> old = Map.of("raft.step_down_wait", "2s");
-    assertContains(explain(old, MIB), "raft.step_down_wait (--set raft.step_down_wait) has no");
-    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, old, MIB);
+    assertContains(
+        explain(old, WriteRate.ASSUMED), "raft.step_down_wait (--set raft.step_down_wait) has no");
+    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, old, WriteRate.ASSUMED);
     assertEquals(1, json.get("obsolete").size());
   }
 
   @Test
   void reportsTheSameValuesAsJson() throws IOException {
-    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), MIB);
+    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, Map.of(), WriteRate.ASSUMED);
     assertEquals(SettingCatalog.ALL.size(), json.get("settings").size());
     JsonNode cluster = json.get("settings").get(0);
     assertEquals("cluster", cluster.get("key").asText());
@@ -152,7 +168,7 @@ class ConfigExplainerTest {
     assertEquals(512, meaning.get("outage_covered_seconds").asLong());
   }
 
-  private String explain(Map<String, String> overrides, long rate) {
+  private String explain(Map<String, String> overrides, WriteRate rate) {
     return ConfigExplainer.explain(file, ENVIRONMENT, overrides, rate);
   }
 
@@ -178,8 +194,8 @@ class ConfigExplainerTest {
   @Test
   void aReplicaIsNotToldToWaitUntilItIsAdded() throws IOException {
     Files.writeString(file, "replication: {role: replica, primary_address: '127.0.0.1:7500'}\n");
-    assertContains(explain(Map.of(), MIB), "no replica is promoted");
-    String text = explain(Map.of("replication.auto_failover", "true"), MIB);
+    assertContains(explain(Map.of(), WriteRate.ASSUMED), "no replica is promoted");
+    String text = explain(Map.of("replication.auto_failover", "true"), WriteRate.ASSUMED);
     assertContains(text, "joins the cluster at replication.primary_address");
     assertContains(text, "With automatic failover");
   }
