@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Translates the setting names of three other products (Nexus, Synap and Vectorizer) to Quorate's
+ * Translates the setting names of other products (Needle, Nexus, Synap and Vectorizer) to Quorate's
  * keys, so that examples from their replication guides work unchanged. An alias is accepted
  * wherever a key is: in the file, after {@code --set}, and as an uppercase environment variable
  * with the {@code QUORATE_} prefix.
@@ -44,6 +44,7 @@ final class CompatibilityAliases {
           entry("replication.heartbeat_interval_ms", HEARTBEAT_MS),
           entry(
               "replication.heartbeat_interval_secs", number("replication.heartbeat_interval", "s")),
+          entry("replication.sync_interval_ms", number("replication.sync_interval", "ms")),
           entry("replication.max_lag_ms", number("replication.max_lag", "ms")),
           entry("replication.replica_timeout_secs", number("replication.replica_timeout", "s")),
           entry("replication.auto_reconnect", alwaysEnabled("nodes reconnect automatically")),

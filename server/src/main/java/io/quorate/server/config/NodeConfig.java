@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -149,7 +150,7 @@ public record NodeConfig(
 
   public record Limits(int valueBytes, int messageBytes) {}
 
-  public record Proposals(int maxQueueOperations, long maxQueueBytes) {}
+  public record Proposals(int maxQueueOperations, long maxQueueBytes, int batchSize) {}
 
   /**
    * The read settings: this node's share of load-balanced reads, and the limits on scan cursors.
@@ -316,7 +317,8 @@ public record NodeConfig(
             settings.get(SettingCatalog.VALUE_BYTES), settings.get(SettingCatalog.MESSAGE_BYTES)),
         new Proposals(
             settings.get(SettingCatalog.QUEUE_OPERATIONS),
-            settings.get(SettingCatalog.QUEUE_BYTES)),
+            settings.get(SettingCatalog.QUEUE_BYTES),
+            settings.get(SettingCatalog.BATCH_SIZE)),
         new Reads(
             settings.get(SettingCatalog.READ_WEIGHT),
             settings.get(SettingCatalog.MAX_CURSORS),
@@ -388,7 +390,9 @@ public record NodeConfig(
     return new Raft(
         settings.get(SettingCatalog.ELECTION_TIMEOUT_MIN),
         settings.get(SettingCatalog.ELECTION_TIMEOUT_MAX),
-        settings.get(SettingCatalog.HEARTBEAT_INTERVAL),
+        Comparators.min(
+            settings.get(SettingCatalog.HEARTBEAT_INTERVAL),
+            settings.get(SettingCatalog.SYNC_INTERVAL)),
         settings.get(SettingCatalog.REQUEST_TIMEOUT),
         settings.get(SettingCatalog.LOG_SEGMENT_SIZE),
         settings.get(SettingCatalog.LOG_RETENTION_BYTES),

@@ -32,7 +32,7 @@ final class ObsoleteSettings {
           entry("raft.log_preallocated_size", SET_BY_PRESET),
           entry("raft.log_cache_bytes", SET_BY_PRESET),
           entry("raft.log_cache_segments", SET_BY_PRESET),
-          entry("proposals.max_entry_operations", "a log entry holds up to 512 writes"),
+          entry("proposals.max_entry_operations", "use replication.batch_size instead"),
           entry("proposals.max_entry_bytes", "a log entry holds up to 1 MiB of writes"),
           entry("proposals.max_entries_in_flight", "at most two log entries are in flight"),
           entry("transfer.chunk_bytes", "checkpoints are sent in chunks of 1 MiB"),

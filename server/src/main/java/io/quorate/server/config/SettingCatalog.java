@@ -300,6 +300,14 @@ final class SettingCatalog {
           ms(250),
           "How often the leader sends a heartbeat to each member when there are no entries to"
               + " replicate.");
+  static final Setting<Duration> SYNC_INTERVAL =
+      declare(
+          "replication.sync_interval",
+          duration(ms(5), hours(24)),
+          SettingDefault.Derived.sameAs(HEARTBEAT_INTERVAL),
+          "The longest time for which the leader leaves a member without an update. Writes are"
+              + " always sent at once, so this only shortens raft.heartbeat_interval and never"
+              + " delays replication.");
   static final Setting<Duration> REQUEST_TIMEOUT =
       presetDuration(
           "raft.request_timeout",
@@ -437,14 +445,22 @@ final class SettingCatalog {
           64 * MIB,
           "The maximum total size of the writes queued on the leader. Further writes are rejected"
               + " with OVERLOADED.");
+  static final Setting<Integer> BATCH_SIZE =
+      constant(
+          "replication.batch_size",
+          integer(1, Limits.ENTRY_COMMANDS),
+          512,
+          "The maximum number of writes that the leader combines into one log entry, which is the"
+              + " unit of replication. An entry also holds at most 1 MiB of writes, and a write"
+              + " never waits for a batch to fill.");
   static final Setting<Integer> READ_WEIGHT =
       constant(
           "reads.weight",
           integer(0, 1000),
           1,
           "This node's relative share of load-balanced reads. A node with weight 2 receives twice"
-              + " as many reads as a node with weight 1. 0 makes the node a standby that receives"
-              + " none.");
+              + " as many reads as a node with weight 1. 0 makes the node a warm standby, which"
+              + " receives none.");
   static final Setting<Integer> MAX_CURSORS =
       constant(
           "reads.max_cursors",

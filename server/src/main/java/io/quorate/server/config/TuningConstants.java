@@ -28,9 +28,6 @@ public record TuningConstants(
   private static final long KIB = 1L << 10;
   private static final long MIB = 1L << 20;
 
-  /** The maximum number of writes in one log entry. */
-  public static final int ENTRY_OPERATIONS = 512;
-
   /**
    * The maximum total size of the writes in one log entry. A larger transaction gets its own entry.
    */

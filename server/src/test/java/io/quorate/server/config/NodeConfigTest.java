@@ -247,7 +247,6 @@ class NodeConfigTest {
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
     assertTrue(
         largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
-    assertTrue(TuningConstants.ENTRY_OPERATIONS <= Limits.ENTRY_COMMANDS);
   }
 
   @Test

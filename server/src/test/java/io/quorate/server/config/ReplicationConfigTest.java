@@ -274,13 +274,30 @@ class ReplicationConfigTest {
   }
 
   @Test
+  void theSyncIntervalShortensTheHeartbeatButNeverLengthensIt() {
+    var needle =
+        Map.of(
+            "replication.role",
+            "primary",
+            "replication.sync_interval_ms",
+            "100",
+            "replication.batch_size",
+            "1000");
+    NodeConfig lan = NodeConfig.load(null, Map.of(), needle);
+    assertEquals(Duration.ofMillis(50), lan.raft().heartbeatInterval());
+    assertEquals(1000, lan.proposals().batchSize());
+    NodeConfig wan = NodeConfig.load(null, Map.of("QUORATE_PRESET", "wan"), needle);
+    assertEquals(Duration.ofMillis(100), wan.raft().heartbeatInterval());
+  }
+
+  @Test
   void explainShowsCanonicalKeysAndTheirSources() {
     String text =
         ConfigExplainer.explain(
             null,
             environment("REPLICATION_ROLE=master\nREPLICATION_HEARTBEAT_INTERVAL=5"),
             EMPTY,
-            1);
+            WriteRate.ASSUMED);
     assertTrue(text.matches("(?s).*\nreplication.role +primary +REPLICATION_ROLE\n.*"), text);
     assertTrue(
         text.matches(

@@ -197,7 +197,7 @@ final class GroupCoreComponents {
         new Proposer.Bounds(
             config.proposals().maxQueueOperations(),
             config.proposals().maxQueueBytes(),
-            TuningConstants.ENTRY_OPERATIONS,
+            config.proposals().batchSize(),
             TuningConstants.ENTRY_BYTES,
             TuningConstants.ENTRIES_IN_FLIGHT),
         versions::usable,
