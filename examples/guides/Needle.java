@@ -27,8 +27,14 @@ class Needle {
   }
 
   static void main() throws Exception {
-    // Primary-Replica Setup, with TLS between the nodes
-    try (EmbeddedNode primary = withTls("primary").primary().start();
+    // Primary-Replica Setup and Configuring Replication
+    try (EmbeddedNode primary =
+            withTls("primary")
+                .primary()
+                .set("replication.sync_interval_ms", "100")
+                .set("replication.batch_size", "1000")
+                .set("replication.compression", "true")
+                .start();
         EmbeddedNode replica = withTls("replica").replicaOf(primary.address()).start()) {
       primary.client().kv().put("doc1", "text");
 
@@ -88,7 +94,7 @@ class Needle {
         }
 
         // Write Concerns
-        documents.withWriteConcern(WriteConcern.LOCAL).upsert("doc1", vector, metadata);
+        documents.withWriteConcern(WriteConcern.PRIMARY).upsert("doc1", vector, metadata);
         documents.withWriteConcern(WriteConcern.MAJORITY).upsert("doc1", vector, metadata);
         documents.withWriteConcern(WriteConcern.ALL).upsert("doc1", vector, metadata);
 

@@ -59,6 +59,12 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /** Requires only that the leader has stored the write; see {@link Kind#LOCAL}. */
   public static final WriteConcern LOCAL = new WriteConcern(Kind.LOCAL, 0, false);
 
+  /**
+   * Requires only that the primary has stored the write; another name for {@link #LOCAL}. Except in
+   * {@code async} mode, the write still waits for the cluster's write quorum.
+   */
+  public static final WriteConcern PRIMARY = LOCAL;
+
   /** Waits until the write is committed; see {@link Kind#COMMITTED}. */
   public static final WriteConcern COMMITTED = new WriteConcern(Kind.COMMITTED, 0, false);
 

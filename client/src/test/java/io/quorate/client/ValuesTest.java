@@ -43,7 +43,7 @@ class ValuesTest {
     for (var text : List.of("local", "majority", "all", "3", "all:applied", "2:applied")) {
       assertEquals(text, WriteConcern.parse(text).toString());
     }
-    assertEquals(WriteConcern.LOCAL, WriteConcern.parse("primary"));
+    assertEquals(WriteConcern.PRIMARY, WriteConcern.parse("primary"));
     var atLeast = Consistency.atLeast(new ConsistencyToken(Bytes.EMPTY, 1, 2, 3)).toString();
     for (var text :
         List.of("linearizable", "lease", "session", "eventual", "bounded:500ms", atLeast)) {
