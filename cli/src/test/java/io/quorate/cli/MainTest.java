@@ -113,7 +113,7 @@ class MainTest {
         "up --mode raft",
         "up --nodes 0",
         "up --base-port 65530",
-        "node add h:1 --as witness",
+        "node add h:1 --as leader",
         "stats",
         "-o yaml status"
       })

@@ -31,7 +31,9 @@ public final class NodeCommand extends CommandGroup {
       description = {
         "Adds a running node that has an empty data directory.",
         "The node joins as a learner. Unless --as learner is given, it becomes a voter once it has"
-            + " caught up. --timeout defaults to 60s."
+            + " caught up. A standby becomes a voter if the cluster elects its leader, and a"
+            + " replica otherwise; start it with reads.weight 0 to keep reads away from it. A"
+            + " witness must be started with node.role witness. --timeout defaults to 60s."
       },
       footer = {"", "Example:", "  quorate node add 10.0.0.4:7400 --as learner"})
   static final class NodeAddCommand extends MembershipSubcommand {
@@ -40,7 +42,7 @@ public final class NodeCommand extends CommandGroup {
 
     @Option(
         names = "--as",
-        paramLabel = "voter|learner",
+        paramLabel = "voter|learner|standby|witness",
         description = "Role of the node (default: voter).")
     private MemberRole role = MemberRole.VOTER;
 

@@ -140,8 +140,9 @@ public final class ClusterAdmin implements ClusterApi {
   @Override
   public CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call) {
     String role = orElse(request.getAs(), "voter");
-    if (!role.equals("voter") && !role.equals("learner")) {
-      throw RequestException.invalid("a node can be added as voter or learner; found " + role);
+    if (!Set.of("voter", "learner", "standby", "witness").contains(role)) {
+      throw RequestException.invalid(
+          "a node can be added as voter, learner, standby or witness; found " + role);
     }
     String requestedBy = call.caller().name();
     AddNodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();

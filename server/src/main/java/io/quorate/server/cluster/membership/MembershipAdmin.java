@@ -51,8 +51,8 @@ public final class MembershipAdmin {
    * Adds the node at the given address to the cluster. The node must be running with an empty data
    * directory.
    *
-   * @param requestedRole {@code voter} or {@code learner}; a node that is configured as a witness
-   *     is added as a witness regardless
+   * @param requestedRole {@code voter}, {@code learner}, {@code standby} or {@code witness}; a node
+   *     that is configured as a witness is added as a witness unless a standby is requested
    */
   public MembershipReply add(String address, String requestedRole, Deadline deadline) {
     long start = System.nanoTime();
@@ -69,7 +69,7 @@ public final class MembershipAdmin {
                         "no response from " + address + "; start the node first"))
             .getSelf();
     registration.checkWitness(peer);
-    String role = peer.getIntendedRole().equals("witness") ? "witness" : requestedRole;
+    String role = intendedRole(peer, requestedRole);
     if (!peer.getCluster().equals(health.cluster())) {
       throw RequestException.refused(
           "%s at %s is configured for cluster \"%s\", but this is cluster \"%s\"; correct its configuration and restart it"
@@ -125,7 +125,29 @@ public final class MembershipAdmin {
       }
       reconciler.promoteNow(id, deadline);
     }
-    return reply(peer.getName(), start, peer.getName() + " is a " + role);
+    String description =
+        requestedRole.equals("standby")
+            ? "standby (%s); it receives reads unless its reads.weight is 0".formatted(role)
+            : role;
+    return reply(peer.getName(), start, peer.getName() + " is a " + description);
+  }
+
+  /** Returns the role to register for a new node: voter, learner or witness. */
+  private String intendedRole(Identity peer, String requested) {
+    boolean isWitness = peer.getIntendedRole().equals("witness");
+    if (requested.equals("witness") && !isWitness) {
+      throw RequestException.refused(
+          peer.getName() + " is not configured as a witness; restart it with node.role: witness");
+    }
+    if (!requested.equals("standby")) {
+      return isWitness ? "witness" : requested;
+    }
+    if (isWitness) {
+      throw RequestException.refused(
+          peer.getName()
+              + " is configured as a witness, which has no data and cannot be a standby");
+    }
+    return replicator.replicas().isPresent() ? "learner" : "voter";
   }
 
   /** Promotes a learner to voter as soon as it has caught up. */
@@ -212,7 +234,7 @@ public final class MembershipAdmin {
       throw RequestException.refused(
           replicator.membership().nameOf(replicator.self())
               + " is the primary of this cluster, and its replicas do not vote; add the node as a"
-              + " learner");
+              + " learner or standby");
     }
   }
 

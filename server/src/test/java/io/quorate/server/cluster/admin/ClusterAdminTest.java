@@ -310,6 +310,6 @@ class ClusterAdminTest {
         code(
             () ->
                 admin.addNode(
-                    AddNodeRequest.newBuilder().setAddress("d:0").setAs("witness").build(), CALL)));
+                    AddNodeRequest.newBuilder().setAddress("d:0").setAs("leader").build(), CALL)));
   }
 }

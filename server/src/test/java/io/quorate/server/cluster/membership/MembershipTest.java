@@ -704,6 +704,24 @@ class MembershipTest {
     ticking.interrupt();
   }
 
+  @Test
+  void aStandbyVotesIfTheClusterElectsItsLeader() {
+    network.startNode(D, "group");
+    raft.caughtUp("d");
+    assertThrows(RequestException.class, () -> admin.add("d:0", "witness", soon()));
+    Thread ticking = Thread.startVirtualThread(() -> tickUntil("d"));
+    MembershipReply reply = admin.add("d:0", "standby", Deadline.after(Duration.ofSeconds(10)));
+    ticking.interrupt();
+    assertEquals(List.of("a", "b", "c", "d"), reply.getVotersList());
+  }
+
+  @Test
+  void aStandbyOfAnAppointedPrimaryIsAReplica() {
+    primaryOf(B, C);
+    network.startNode(C, "group");
+    assertEquals(List.of("b", "c"), admin.add("c:0", "standby", soon()).getLearnersList());
+  }
+
   private void tickUntil(String voter) {
     while (!raft.membership().voters().contains(voter) && !Thread.currentThread().isInterrupted()) {
       reconciler.tick();
