@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# Runs Vectorizer's replication guide and the platform guide's status call against Quorate, changing only hosts and ports.
+# Runs Vectorizer's replication guide and the platform guide's status call against Quorate, changing only hosts and the replica's ports.
 # Requires a Quorate build (./quorate version).
 . "$(dirname "$0")/lib.sh"
 
 # Master Node Configuration (environment variables)
 export REPLICATION_ROLE=master
-export REPLICATION_BIND_ADDRESS=127.0.0.1:15600
+export REPLICATION_BIND_ADDRESS=127.0.0.1:7001
 export REPLICATION_HEARTBEAT_INTERVAL=5
 export REPLICATION_LOG_SIZE=1000000
-./quorate-server >master.log &
+# Two of the guide's defaults are not Quorate's, so they are set here.
+QUORATE_LISTEN_HTTP_PORT=15002 QUORATE_REPLICATION_MODE=async ./quorate-server >master.log &
 unset REPLICATION_ROLE REPLICATION_BIND_ADDRESS REPLICATION_HEARTBEAT_INTERVAL REPLICATION_LOG_SIZE
 
 # Replica Node Configuration (YAML)
@@ -16,7 +17,7 @@ cat >replica.yaml <<'YAML'
 replication:
   enabled: true
   role: "replica"
-  master_address: "127.0.0.1:15600"
+  master_address: "127.0.0.1:7001"
   reconnect_interval_secs: 5
 YAML
 QUORATE_LISTEN_BASE_PORT=15610 ./quorate-server --config replica.yaml >replica.log &
@@ -24,43 +25,48 @@ QUORATE_LISTEN_BASE_PORT=15610 ./quorate-server --config replica.yaml >replica.l
 eventually 'curl -sf http://localhost:15612/readyz'
 
 # Get Replication Status
-eventually 'curl -sf http://localhost:15602/replication/status | grep "\"connected_replicas\":1"'
-status=$(curl -sf http://localhost:15602/replication/status)
+eventually 'curl -sf http://localhost:15002/replication/status | grep "\"connected_replicas\":1"'
+status=$(curl -sf http://localhost:15002/replication/status)
 for field in enabled role bind_address connected_replicas replication_log_size current_offset; do grep -q "\"$field\":" <<<"$status"; done
 
 # Configure Replication
-curl -sf -X POST http://localhost:15602/replication/configure \
+curl -sf -X POST http://localhost:15002/replication/configure \
   -H "Content-Type: application/json" \
   -d '{
     "role": "master",
-    "bind_address": "127.0.0.1:15600",
+    "bind_address": "127.0.0.1:7001",
     "heartbeat_interval": 5
   }' | grep 'Replication configured successfully. Server restart required.'
 
 # Get Replication Statistics
-stats=$(curl -sf http://localhost:15602/replication/stats)
+stats=$(curl -sf http://localhost:15002/replication/stats)
 for field in role bytes_sent bytes_received operations_pending connected_replicas current_offset replication_log_size; do grep -q "\"$field\":" <<<"$stats"; done
 
 # List Connected Replicas
-eventually 'curl -sf http://localhost:15602/replication/replicas | grep "\"status\":\"Connected\""'
-replicas=$(curl -sf http://localhost:15602/replication/replicas)
+eventually 'curl -sf http://localhost:15002/replication/replicas | grep "\"status\":\"Connected\""'
+replicas=$(curl -sf http://localhost:15002/replication/replicas)
 for field in id host port status lag_ms last_heartbeat operations_synced address offset lag_operations count; do grep -q "\"$field\":" <<<"$replicas"; done
 
 # From the platform guide: GET /admin/replication/status
-admin=$(curl -sf http://localhost:15602/admin/replication/status)
+admin=$(curl -sf http://localhost:15002/admin/replication/status)
 for field in primary replicas host lag_bytes lag_seconds status; do grep -q "\"$field\":" <<<"$admin"; done
-eventually 'curl -sf http://localhost:15602/admin/replication/status | grep streaming'
+eventually 'curl -sf http://localhost:15002/admin/replication/status | grep streaming'
 
 # Master handles writes, replicas handle reads
 post() { curl -sf -X POST -H "Content-Type: application/json" "$@"; }
-post http://localhost:15602/collections/create -d '{"name":"collection","dimension":3}'
-post http://localhost:15602/documents/put -d '{"collection":"collection","documents":[{"id":"1","vector":[0.1,0.9,0]}]}'
+post http://localhost:15002/collections/create -d '{"name":"collection","dimension":3}'
+post http://localhost:15002/documents/put -d '{"collection":"collection","documents":[{"id":"1","vector":[0.1,0.9,0]}]}'
 post http://localhost:15612/documents/search -d '{"collection":"collection","vector":[0,1,0]}' | grep '"id":"1"'
 
 # Insert and search text instead of vectors, like the example's insert_text and search
-post http://localhost:15602/collections/create -d '{"name":"texts","texts":["text"]}'
-post http://localhost:15602/documents/put -d '{"collection":"texts","documents":[{"id":"1","metadata":{"text":"New document"}}]}'
+post http://localhost:15002/collections/create -d '{"name":"texts","texts":["text"]}'
+post http://localhost:15002/documents/put -d '{"collection":"texts","documents":[{"id":"1","metadata":{"text":"New document"}}]}'
 post http://localhost:15612/documents/search -d '{"collection":"texts","text":"document"}' | grep '"id":"1"'
 
 # Promote a replica
 post http://localhost:15612/replication/promote -d '{}' | grep '"done":true'
+
+# Monitoring Replication: a replica that is down, here the former master, keeps all of its fields
+eventually 'post http://localhost:15612/kv/set -d "{\"key\":\"k\",\"value\":\"v\",\"concern\":\"2:applied\"}"'
+kill %1 && wait %1 || true
+eventually 'curl -sf http://localhost:15612/replication/replicas | grep "\"Disconnected\",\"lag_ms\":.*\"operations_synced\":[1-9]"'

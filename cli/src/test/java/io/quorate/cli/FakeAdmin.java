@@ -231,6 +231,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
               .setLagMs(i == 0 ? 0 : 12)
               .setRegion(i == 2 ? region : "")
               .setReadWeight(name.equals(standby) ? 0 : 1)
+              .setStandby(name.equals(standby) ? "warm" : name.equals(leader) ? "" : "hot")
               .setDataBytes(3 << 19)
               .setVersion("0.1.0"));
     }

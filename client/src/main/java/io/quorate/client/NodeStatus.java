@@ -11,7 +11,8 @@ import java.util.OptionalLong;
  * Describes one node, as reported by the node itself and by the leader.
  *
  * <p>If the node is not {@link #reachable}, only its identity and the leader's measurements are
- * available: its role is {@link Role#NONE}, and the counters that it reports itself are 0.
+ * available: its role is {@link Role#NONE}, and the counters that it reports itself are 0. The
+ * exception is {@link Storage#operations}, which is the last number that the leader knows.
  * Immutable.
  *
  * @param name the name of the node; a replacement node inherits the name of the member that it
@@ -19,10 +20,12 @@ import java.util.OptionalLong;
  * @param id the UUID of the node's data directory
  * @param addresses the addresses on which the node listens
  * @param region the node's region; empty if none is configured
- * @param readWeight the node's relative share of load-balanced reads; 0 for a standby, and 1 if the
- *     node is unreachable
+ * @param readWeight the node's relative share of load-balanced reads; 0 for a warm or dedicated
+ *     standby, and 1 if the node is unreachable
  * @param version the node's software version; empty if the node is unreachable
  * @param role the node's current role
+ * @param standby the kind of standby; empty for the leader, and for a node that cannot replace it
+ *     now
  * @param voter whether the node votes in elections
  * @param state the node's current state
  * @param reachable whether the node responded to the status request as a member of the cluster
@@ -45,6 +48,7 @@ public record NodeStatus(
     int readWeight,
     Optional<String> version,
     Role role,
+    Optional<Standby> standby,
     boolean voter,
     State state,
     boolean reachable,
@@ -64,7 +68,7 @@ public record NodeStatus(
   /**
    * Returns whether clients send load-balanced reads to the node.
    *
-   * @return false if the node is a standby or a witness, or lags too far behind
+   * @return false if the node is a witness, has a read weight of 0, or lags too far behind
    */
   public boolean receivesReads() {
     return readWeight > 0 && progress.servesReads();
@@ -86,6 +90,26 @@ public record NodeStatus(
     MIRROR,
     /** The node is unreachable or is not an active member. */
     NONE,
+    /** The server reported a value that this client does not recognize. */
+    UNKNOWN;
+
+    /** {@return the lowercase name that the command line and JSON output use} */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** The kind of a standby, which is a member that can replace the leader. */
+  public enum Standby {
+    /** The node also receives load-balanced reads. */
+    HOT,
+    /** The node receives no load-balanced reads, because its {@code reads.weight} is 0. */
+    WARM,
+    /**
+     * The node is a warm standby that elections prefer because of its {@code election.priority}.
+     */
+    DEDICATED,
     /** The server reported a value that this client does not recognize. */
     UNKNOWN;
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ResyncStatus;
@@ -14,6 +15,7 @@ import io.quorate.client.UnavailableException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -52,6 +54,29 @@ class OperatorMessagesTest {
         assertTrue(received > before, received + " after " + before);
         before = received;
       }
+    }
+  }
+
+  @Test
+  void aStoppedReplicaKeepsItsLastKnownOffset() {
+    try (var primary = Quorate.embedded().primary().set("replication.mode", "async").start()) {
+      var client = primary.client();
+      long offset;
+      try (var _ =
+          Quorate.embedded().replicaOf(primary.address()).set("reads.weight", "0").start()) {
+        client.kv().withWriteConcern(WriteConcern.parse("2:applied")).put("k", "v");
+        var replica = client.replication().status().replicas().getFirst();
+        assertEquals(Optional.of(NodeStatus.Standby.WARM), replica.standby());
+        offset = replica.storage().operations();
+      }
+      client.kv().put("k", "w");
+      soon()
+          .until(
+              () -> client.replication().status().replicas().getFirst(),
+              replica ->
+                  !replica.reachable()
+                      && replica.progress().lag().operations().orElse(0) > 0
+                      && replica.storage().operations() == offset);
     }
   }
 

@@ -67,6 +67,7 @@ class StateDigestCheckTest {
         1,
         Optional.empty(),
         NodeStatus.Role.FOLLOWER,
+        Optional.empty(),
         true,
         NodeStatus.State.RUNNING,
         true,

@@ -2,6 +2,7 @@ package io.quorate.cli.cluster;
 
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,20 @@ final class NodeFormatter {
       case LEARNER -> "replica";
       default -> node.role().toString();
     };
+  }
+
+  /**
+   * Returns a line that lists the standbys. The line is empty in a plain consensus cluster, in
+   * which every follower is a hot standby.
+   */
+  static String standbys(ClusterStatus cluster) {
+    var standbys = cluster.nodes().stream().filter(node -> node.standby().isPresent()).toList();
+    var allHot =
+        standbys.stream().allMatch(node -> node.standby().orElseThrow() == NodeStatus.Standby.HOT);
+    if (standbys.isEmpty() || (allHot && cluster.writeQuorum().isEmpty())) return "";
+    return standbys.stream()
+        .map(node -> "%s (%s)".formatted(node.name(), node.standby().orElseThrow()))
+        .collect(Collectors.joining(", ", "standbys: ", "\n"));
   }
 
   static String orNone(String name) {

@@ -71,6 +71,7 @@ final class StatusJson {
         .add("id", node.name())
         .add("address", node.address())
         .add("role", NodeFormatter.role(cluster, node))
+        .add("standby", node.standby())
         .add("voter", node.voter())
         .add("state", node.state())
         .add("reachable", node.reachable())

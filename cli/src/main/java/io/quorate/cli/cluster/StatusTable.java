@@ -208,7 +208,7 @@ final class StatusTable {
   }
 
   private static String reasons(ClusterStatus status) {
-    var text = new StringBuilder();
+    var text = new StringBuilder(NodeFormatter.standbys(status));
     status
         .health()
         .unreplicated()

@@ -57,7 +57,8 @@ final class ReplicationReplicasCommand extends ClientCommand {
   private static Json.Fields json(NodeStatus replica) {
     var colon = replica.address().lastIndexOf(':');
     var progress = replica.progress();
-    var operations = replica.reachable() ? replica.storage().operations() : null;
+    var isKnown = replica.reachable() || progress.lag().operations().isPresent();
+    var operations = isKnown ? replica.storage().operations() : null;
     return Json.fields()
         .add("id", replica.id())
         .add("name", replica.name())

@@ -112,6 +112,10 @@ class ReplicationCommandsTest {
     assertTrue(table.matches("(?s).*n2 +Connected +yes .*n3 +Connected +no .*"), table);
     var json = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
     assertEquals("false", String.valueOf(json.get("replicas.1.serves_reads")));
+    var status = cluster.run("status").out();
+    assertTrue(status.contains("standbys: n2 (hot), n3 (warm)\n"), status);
+    var nodes = JsonDocument.of(cluster.run("status", "-o", "json").out());
+    assertEquals("warm", String.valueOf(nodes.get("nodes.2.standby")));
   }
 
   @Test

@@ -146,6 +146,7 @@ public final class StatusDecoder {
         node.hasReadWeight() ? node.getReadWeight() : 1,
         text(node.getVersion()),
         constant(node.getRole(), NodeStatus.Role.UNKNOWN),
+        text(node.getStandby()).map(kind -> constant(kind, NodeStatus.Standby.UNKNOWN)),
         node.getVoter(),
         constant(node.getState(), NodeStatus.State.UNKNOWN),
         node.getReachable(),

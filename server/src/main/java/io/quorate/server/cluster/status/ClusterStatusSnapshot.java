@@ -426,7 +426,12 @@ record ClusterStatusSnapshot(
   }
 
   private NodeStatus unreachableStatus(PeerAddress peer) {
-    return mergeLeaderView(NodeStatus.getDefaultInstance(), peer.id())
+    NodeStatus.Builder status = mergeLeaderView(NodeStatus.getDefaultInstance(), peer.id());
+    if (status.hasLagOperations()) {
+      long leaderOperations = leader().orElseThrow().getOperations();
+      status.setOperations(Math.max(0, leaderOperations - status.getLagOperations()));
+    }
+    return status
         .setId(peer.name())
         .setNodeId(peer.id())
         .setAddress(peer.grpc())
@@ -459,6 +464,7 @@ record ClusterStatusSnapshot(
         mergeLeaderView(reported, peer.id())
             .setReachable(true)
             .setVoter(membership.voters().contains(peer.id()))
+            .setStandby(StandbyClassifier.classify(reported, hasAppointedPrimary()))
             .setLagEntries(entries)
             .setLagOperations(operations);
     if (NodeRole.of(reported) == NodeRole.WITNESS) {

@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.cluster.status.ReplicaStatusMapper;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.monitor.ProgressReporter;
@@ -117,6 +118,15 @@ final class ReplicationMonitor {
     replicas.self().ifPresent(self -> ReplicaStatusMapper.merge(self, status));
     replicas.atRisk().ifPresent(status::setAtRisk);
     status.addAllReplicas(replicas.all());
+    // Measure the lag against the operation count in this very status, so that the reader can
+    // derive the last known position of a replica that does not respond.
+    for (ReplicaStatus.Builder replica : status.getReplicasBuilderList()) {
+      lagMonitor
+          .reportedOperations(replica.getNodeId())
+          .filter(applied -> applied > 0 && replica.hasLagOperations())
+          .ifPresent(
+              applied -> replica.setLagOperations(Math.max(0, status.getOperations() - applied)));
+    }
     for (String peer : core.replicator.otherMemberIds()) {
       core.peerConnections
           .roundTrip(peer)

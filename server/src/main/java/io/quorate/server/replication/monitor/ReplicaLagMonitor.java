@@ -19,7 +19,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Measures, on the leader, how far each other member lags behind, and classifies the member
- * accordingly. Not thread-safe, except for {@link #onProgress(Progress)}.
+ * accordingly. Not thread-safe, except where a method says so.
  */
 public final class ReplicaLagMonitor {
   /**
@@ -81,6 +81,14 @@ public final class ReplicaLagMonitor {
   /** Records a member's progress report. Thread-safe. */
   public void onProgress(Progress report) {
     progress.put(report.getNodeId(), report);
+  }
+
+  /**
+   * Returns the number of operations that a member had applied at its last report to this leader,
+   * or empty if it has sent none. Thread-safe.
+   */
+  public Optional<Long> reportedOperations(String id) {
+    return Optional.ofNullable(progress.get(id)).map(Progress::getOperations);
   }
 
   /**

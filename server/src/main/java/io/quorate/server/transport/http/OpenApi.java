@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -162,9 +163,15 @@ final class OpenApi {
   private static ObjectNode fields(ObjectNode schema, Class<?> record) {
     ObjectNode properties = schema.put("type", "object").putObject("properties");
     ArrayNode required = JsonNodeFactory.instance.arrayNode();
+    JsonInclude include = record.getAnnotation(JsonInclude.class);
+    boolean writesNulls = include != null && include.value() == JsonInclude.Include.ALWAYS;
     for (RecordComponent component : record.getRecordComponents()) {
-      properties.set(Json.name(component), schema(component));
-      if (!Json.isOptional(component)) {
+      ObjectNode property = schema(component);
+      properties.set(Json.name(component), property);
+      if (writesNulls && Json.isOptional(component)) {
+        property.put("nullable", true);
+      }
+      if (writesNulls || !Json.isOptional(component)) {
         required.add(Json.name(component));
       }
     }

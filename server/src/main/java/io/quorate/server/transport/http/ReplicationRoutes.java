@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -95,6 +96,8 @@ final class ReplicationRoutes {
 
   record Replicas(List<Replica> replicas, int count) {}
 
+  /** Unknown values are null rather than absent, because scripts index these fields. */
+  @JsonInclude(JsonInclude.Include.ALWAYS)
   record Replica(
       String id,
       String host,
@@ -105,13 +108,17 @@ final class ReplicationRoutes {
       @JsonPropertyDescription(
               "the Unix time, in seconds, of the master's last contact with the replica")
           @Nullable Long lastHeartbeat,
-      @Nullable Long operationsSynced,
+      @JsonPropertyDescription(
+              "the number of operations that the replica has applied; the last known number if it"
+                  + " is unreachable")
+          @Nullable Long operationsSynced,
       String address,
       @Nullable Long offset,
       @Nullable Long lagOperations) {}
 
   record AdminStatus(@Nullable String primary, List<AdminReplica> replicas) {}
 
+  @JsonInclude(JsonInclude.Include.ALWAYS)
   record AdminReplica(
       String host,
       @Nullable Long lagBytes,
@@ -341,7 +348,7 @@ final class ReplicationRoutes {
 
   private static Replica replica(NodeStatus node) {
     int colon = node.getAddress().lastIndexOf(':');
-    Long operations = node.getReachable() ? node.getOperations() : null;
+    Long operations = node.getReachable() || node.hasLagOperations() ? node.getOperations() : null;
     return new Replica(
         node.getNodeId(),
         node.getAddress().substring(0, colon),

@@ -121,6 +121,22 @@ class StatusTest {
   }
 
   @Test
+  void membersThatCanReplaceTheLeaderAreStandbys() {
+    assertEquals("", of("a").getStandby());
+    assertEquals("hot", of("b").getStandby());
+    nodes.put("b", get("b").toBuilder().setReadWeight(0).build());
+    assertEquals("warm", of("b").getStandby());
+    nodes.put("b", get("b").toBuilder().setPriority(1).build());
+    assertEquals("dedicated", of("b").getStandby());
+    state("b", "draining");
+    assertEquals("", of("b").getStandby());
+    for (String role : List.of("witness", "learner")) {
+      node("c", role, 100);
+      assertEquals("", of("c").getStandby());
+    }
+  }
+
+  @Test
   void aWaitingReplacementIsAWarning() {
     nodes.put("a", get("a").toBuilder().addWaitingReplacements("c is waiting").build());
     assertEquals(List.of("c is waiting"), status().getWarningsList());

@@ -139,7 +139,7 @@ class ReplicationRoutesTest {
   }
 
   @Test
-  void listsReplicasAndOmitsUnknownValues() throws Exception {
+  void listsReplicasWithNullForUnknownValues() throws Exception {
     JsonNode response = get("/replication/replicas");
     assertEquals(3, response.get("count").asInt());
     assertEquals(
@@ -151,8 +151,9 @@ class ReplicationRoutesTest {
              {"id":"id-n3","host":"n3.test","port":7400,"status":"Lagging","lag_ms":1500,
               "last_heartbeat":1729612800,"operations_synced":15211,"address":"n3.test:7400",
               "offset":15211,"lag_operations":23},
-             {"id":"id-n4","host":"n4.test","port":7400,"status":"Disconnected",
-              "address":"n4.test:7400"}]
+             {"id":"id-n4","host":"n4.test","port":7400,"status":"Disconnected","lag_ms":null,
+              "last_heartbeat":null,"operations_synced":null,"address":"n4.test:7400",
+              "offset":null,"lag_operations":null}]
             """),
         response.get("replicas"));
     assertEquals(
@@ -161,7 +162,7 @@ class ReplicationRoutesTest {
             {"primary":"n1.test:7400","replicas":[
               {"host":"n2.test","lag_bytes":0,"lag_seconds":0.0,"status":"streaming"},
               {"host":"n3.test","lag_bytes":102400,"lag_seconds":2.1,"status":"catching_up"},
-              {"host":"n4.test","status":"disconnected"}]}
+              {"host":"n4.test","lag_bytes":null,"lag_seconds":null,"status":"disconnected"}]}
             """),
         get("/admin/replication/status"));
   }

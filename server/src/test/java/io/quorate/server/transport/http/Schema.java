@@ -14,6 +14,9 @@ final class Schema {
    * schema.
    */
   static void check(JsonNode schema, JsonNode value, String path) {
+    if (value.isNull() && schema.path("nullable").asBoolean()) {
+      return;
+    }
     String type = schema.path("type").asText();
     boolean matches =
         switch (type) {
