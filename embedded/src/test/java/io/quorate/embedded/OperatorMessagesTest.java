@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -14,10 +18,12 @@ import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnavailableException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
+import io.quorate.server.cluster.bootstrap.Bootstrap;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** Tests the counters and error messages that an operator sees on a primary with one replica. */
 @Timeout(60)
@@ -77,6 +83,29 @@ class OperatorMessagesTest {
                   !replica.reachable()
                       && replica.progress().lag().operations().orElse(0) > 0
                       && replica.storage().operations() == offset);
+    }
+  }
+
+  @Test
+  void aReplicaOfAReplicaLogsHowToCascade() {
+    var logger = (Logger) LoggerFactory.getLogger(Bootstrap.class);
+    var messages = new ListAppender<ILoggingEvent>();
+    messages.start();
+    logger.addAppender(messages);
+    logger.setLevel(Level.INFO);
+    try (var primary = Quorate.embedded().primary().start();
+        var replica = Quorate.embedded().name("r1").replicaOf(primary.address()).start();
+        var _ = Quorate.embedded().replicaOf(replica.address()).start()) {
+      var advice =
+          messages.list.stream()
+              .map(ILoggingEvent::getFormattedMessage)
+              .filter(message -> message.contains("joined the cluster as a member"))
+              .toList();
+      assertEquals(1, advice.size(), advice::toString);
+      assertTrue(advice.getFirst().contains("mirror.upstreams: [" + replica.address() + "]"));
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(messages);
     }
   }
 
