@@ -41,6 +41,9 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
    * snapshot.
    */
   Duration maxOutageCoveredByLog() {
+    if (config.mirror().isEnabled()) {
+      return timeToFill(config.mirror().logRetentionBytes(), rate.bytesPerSecond());
+    }
     return Collections.min(
         List.of(
             config.raft().logRetentionTime(),
@@ -66,6 +69,45 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   }
 
   String text() {
+    return config.mirror().isEnabled() ? mirrorText() : memberText();
+  }
+
+  private String mirrorText() {
+    NodeConfig.Mirror mirror = config.mirror();
+    String source =
+        mirror.upstreams().isEmpty()
+            ? """
+              Mirror     This node is a file-based replica of %s. It never contacts the cluster, so
+                         it serves only eventual and token reads, and rejects writes.\
+              """
+                .formatted(mirror.repository())
+            : """
+              Mirror     This node follows %s. It serves reads, rejects writes,
+                         and never counts toward a quorum or a write concern.
+              Failures   If no upstream is available, %s.
+                         Without a path to the leader it serves only eventual and token reads, and
+                         after %s it is no longer ready.
+              Outage     The log retains %s: at %s of writes per second, a mirror that follows this one
+                         can be offline for %s and still catch up without a full sync.\
+              """
+                .formatted(
+                    String.join(", or else ", mirror.upstreams()),
+                    mirror.fallback()
+                        ? "it follows the nodes above them, and then any member"
+                        : "it waits for one, because mirror.fallback is false",
+                    UnitParser.print(config.replication().maxLag()),
+                    UnitParser.print(mirror.logRetentionBytes()),
+                    UnitParser.print(rate.bytesPerSecond()),
+                    rounded(maxOutageCoveredByLog()));
+    return """
+    %s
+    Security   %s
+               The cluster's users and roles apply to this node too.
+    """
+        .formatted(source, encryption());
+  }
+
+  private String memberText() {
     return """
     %s
     Disk       A leader steps down if its disk accepts no writes for %s, and the node resumes when the disk recovers.
@@ -216,6 +258,11 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
 
   ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
+    if (config.mirror().isEnabled()) {
+      return json.put("mirror", true)
+          .put("write_bytes_per_second", rate.bytesPerSecond())
+          .put("outage_covered_seconds", maxOutageCoveredByLog().toSeconds());
+    }
     if (config.replication().hasPrimary()) {
       json.put("replicas_awaited", config.replication().writeQuorumSize() - 1);
     }

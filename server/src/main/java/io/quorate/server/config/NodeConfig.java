@@ -31,6 +31,7 @@ public record NodeConfig(
     Preset preset,
     boolean insecure,
     Replication replication,
+    Mirror mirror,
     Raft raft,
     Membership membership,
     State state,
@@ -147,6 +148,21 @@ public record NodeConfig(
 
   public record State(
       long memtable, long blockCache, long recordCache, long flushBytes, Duration flushInterval) {}
+
+  /**
+   * The settings of a mirror or a file-based replica.
+   *
+   * @param upstreams the {@code host:port} addresses to follow, in order of preference
+   * @param fallback whether other nodes may be followed while no configured upstream is available
+   * @param repository the backup repository to serve, or an empty string
+   */
+  public record Mirror(
+      List<String> upstreams, boolean fallback, long logRetentionBytes, String repository) {
+    /** Returns whether the node is a mirror or a file-based replica, rather than a member. */
+    public boolean isEnabled() {
+      return !upstreams.isEmpty() || !repository.isEmpty();
+    }
+  }
 
   public record Limits(int valueBytes, int messageBytes) {}
 
@@ -302,6 +318,7 @@ public record NodeConfig(
         settings.get(SettingCatalog.PRESET),
         settings.get(SettingCatalog.INSECURE),
         replication(settings),
+        MirrorSettings.of(settings),
         raft(settings),
         new Membership(
             settings.get(SettingCatalog.REPLACE_AFTER),

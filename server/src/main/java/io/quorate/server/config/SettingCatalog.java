@@ -71,6 +71,11 @@ final class SettingCatalog {
           "",
           "A shell command that the node runs when it loses leadership, with the same environment"
               + " and timeout as replication.on_promotion.");
+
+  static {
+    DECLARED.addAll(MirrorSettings.ALL);
+  }
+
   static final Setting<Boolean> INSECURE =
       constant(
           "insecure",
@@ -84,9 +89,9 @@ final class SettingCatalog {
           SettingTypes.HOST,
           new SettingDefault.Constant<>(HostNames.LOOPBACK),
           new SettingDefault.Derived<>(
-              List.of(PRIMARY_ADDRESS),
+              List.of(PRIMARY_ADDRESS, MirrorSettings.UPSTREAMS),
               PRIMARY_ADDRESS.name(),
-              settings -> HostNames.defaultListenHost(settings.get(PRIMARY_ADDRESS))),
+              settings -> HostNames.defaultListenHost(firstContact(settings))),
           "The address on which the gRPC, Raft and HTTP servers listen.");
   static final Setting<Integer> LISTEN_BASE_PORT =
       constant(
@@ -106,11 +111,11 @@ final class SettingCatalog {
           SettingTypes.HOST,
           SettingDefault.Derived.sameAs(LISTEN_HOST),
           new SettingDefault.Derived<>(
-              List.of(LISTEN_HOST, PRIMARY_ADDRESS),
+              List.of(LISTEN_HOST, PRIMARY_ADDRESS, MirrorSettings.UPSTREAMS),
               LISTEN_HOST.name(),
               settings ->
                   HostNames.advertisedHost(
-                      settings.get(LISTEN_HOST), settings.get(PRIMARY_ADDRESS))),
+                      settings.get(LISTEN_HOST), firstContact(settings))),
           "The host name or IP address at which clients and other nodes reach this node.");
   static final Setting<Path> NODE_DATA_DIR =
       byRole(
@@ -642,6 +647,10 @@ final class SettingCatalog {
   static final List<Setting<Integer>> PORTS =
       List.of(LISTEN_GRPC_PORT, LISTEN_RAFT_PORT, LISTEN_HTTP_PORT);
 
+  /** The settings that have the same defaults on a mirror as on a replica. */
+  static final List<Setting<?>> IDENTITY =
+      List.of(LISTEN_HOST, ADVERTISE_HOST, NODE_DATA_DIR, NODE_NAME);
+
   private SettingCatalog() {}
 
   private static <T> Setting<T> declare(
@@ -690,6 +699,13 @@ final class SettingCatalog {
             LISTEN_BASE_PORT.name() + " + " + offset,
             settings -> settings.get(LISTEN_BASE_PORT) + offset),
         description);
+  }
+
+  /** Returns the address through which a replica or a mirror first contacts its cluster. */
+  private static Optional<Address> firstContact(ResolvedSettings settings) {
+    return settings
+        .get(PRIMARY_ADDRESS)
+        .or(() -> settings.get(MirrorSettings.UPSTREAMS).stream().findFirst());
   }
 
   private static boolean isPrimary(ResolvedSettings settings) {

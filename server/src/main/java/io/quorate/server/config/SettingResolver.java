@@ -198,6 +198,9 @@ final class SettingResolver {
         Preset preset = settings.get(SettingCatalog.PRESET);
         settings.put(key, byPreset.of(preset), SettingSource.preset(preset));
       }
+      case SettingDefault.ByRole<T> byRole
+          when SettingCatalog.IDENTITY.contains(key) && MirrorSettings.isMirror(settings) ->
+          applyDefault(key, byRole.withRole(), settings);
       case SettingDefault.ByRole<T> byRole when settings.has(SettingCatalog.REPLICATION_ROLE) ->
           applyDefault(key, byRole.of(settings.get(SettingCatalog.REPLICATION_ROLE)), settings);
       case SettingDefault.Derived<T> derived

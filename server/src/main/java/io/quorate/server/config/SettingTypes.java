@@ -113,6 +113,16 @@ final class SettingTypes {
           members ->
               members.stream().map(InitialMember::toString).collect(Collectors.joining(",")));
 
+  /** A comma-separated list of addresses, which may also be given as a YAML list. */
+  static final SettingType<List<Address>> ADDRESSES =
+      new SettingType<>(
+          "a comma-separated list of host:port, such as 10.0.0.1:7400,10.0.0.2:7400",
+          text ->
+              text.isBlank()
+                  ? List.of()
+                  : Stream.of(text.split(",", -1)).map(String::strip).map(Address::parse).toList(),
+          addresses -> addresses.stream().map(Address::toString).collect(Collectors.joining(",")));
+
   private SettingTypes() {}
 
   /** Returns whether error messages must omit an invalid value of this type. */
