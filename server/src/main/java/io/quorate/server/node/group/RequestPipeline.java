@@ -13,6 +13,7 @@ import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.primary.InSyncSetManager;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.LeaderReadIndex;
+import io.quorate.server.request.read.MemberReadSource;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.WitnessReadRejector;
 import io.quorate.server.request.write.WriteConcernWaiter;
@@ -63,16 +64,15 @@ final class RequestPipeline {
     this.reader =
         core.resources.add(
             new ReadService(
-                core.replicator,
+                new MemberReadSource(
+                    core.replicator, core.peerConnections, readIndex, leaderChanges, System::nanoTime),
                 core.state,
-                core.peerConnections,
-                readIndex,
-                leaderChanges,
                 core.node.profile().name(),
                 new CursorLimits(
                     core.config.reads().maxCursors(), core.config.reads().cursorTimeout()),
                 onCorruption,
-                AsyncCalls.VIRTUAL_THREADS));
+                AsyncCalls.VIRTUAL_THREADS,
+                System::nanoTime));
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 

@@ -10,8 +10,6 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.raft.Consensus;
-import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.text.TermFormat;
@@ -38,10 +36,8 @@ final class ReadBarrier {
    */
   private record CachedReadPoint(ConfirmedReadIndex point, long generation) {}
 
-  private final Consensus consensus;
+  private final ReadSource source;
   private final StateAccess state;
-  private final ReadIndexResolver readPoints;
-  private final LeaderLease lease;
   private final LongSupplier nanoTime;
   private volatile @Nullable CachedReadPoint cached;
 
@@ -57,16 +53,9 @@ final class ReadBarrier {
    */
   private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(null);
 
-  ReadBarrier(
-      Consensus consensus,
-      StateAccess state,
-      ReadIndexResolver readPoints,
-      LeaderLease lease,
-      LongSupplier nanoTime) {
-    this.consensus = consensus;
+  ReadBarrier(ReadSource source, StateAccess state, LongSupplier nanoTime) {
+    this.source = source;
     this.state = state;
-    this.readPoints = readPoints;
-    this.lease = lease;
     this.nanoTime = nanoTime;
   }
 
@@ -146,7 +135,7 @@ final class ReadBarrier {
       }
       case ReadCondition.Confirmed _ -> OptionalLong.of(0);
       case ReadCondition.Leased(ConfirmedReadIndex point) ->
-          point.local() && !isLeaseHeld(point.term())
+          point.local() && !source.holdsLease(point.term())
               ? OptionalLong.empty()
               : OptionalLong.of(point.ageMs(nanoTime.getAsLong()));
       case ReadCondition.Bounded(ConfirmedReadIndex point, long maxMs) -> {
@@ -158,13 +147,13 @@ final class ReadBarrier {
 
   /** See {@link ReadService#readIndex}. */
   CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
-    return readPoints.get(level, deadline).thenApply(this::updateCache);
+    return source.readIndex(level, deadline).thenApply(this::updateCache);
   }
 
   private CompletableFuture<ReadCondition> confirmed(Deadline deadline) {
     return awaitApplied(
-        readPoints
-            .get(Consistency.LINEARIZABLE, deadline)
+        source
+            .readIndex(Consistency.LINEARIZABLE, deadline)
             .thenApply(this::updateCache)
             .thenApply(ReadCondition.Confirmed::new),
         deadline);
@@ -172,8 +161,8 @@ final class ReadBarrier {
 
   private CompletableFuture<ReadCondition> leased(Deadline deadline) {
     return awaitApplied(
-        readPoints
-            .get(Consistency.LEASE, deadline)
+        source
+            .readIndex(Consistency.LEASE, deadline)
             .thenApply(this::updateCache)
             .thenApply(ReadCondition.Leased::new),
         deadline);
@@ -197,8 +186,8 @@ final class ReadBarrier {
     }
     Consistency level = strict ? Consistency.LINEARIZABLE : Consistency.BOUNDED;
     CompletableFuture<ReadCondition> condition =
-        readPoints
-            .get(level, deadline)
+        source
+            .readIndex(level, deadline)
             .thenApply(this::updateCache)
             .thenApply(
                 point ->
@@ -236,12 +225,12 @@ final class ReadBarrier {
     if (token.getIndex() < 0 || token.getTerm() < 0 || token.getEpoch() < 0) {
       throw RequestException.invalid("invalid consistency token");
     }
-    if (!token.getGroup().equals(GroupIdCodec.bytes(consensus.groupId()))) {
+    if (!token.getGroup().equals(GroupIdCodec.bytes(source.groupId()))) {
       throw RequestException.of(
           ErrorCode.WRONG_CLUSTER,
           Outcome.NOT_APPLIED,
           "the token was issued by group %s, but this node belongs to group %s; tokens are valid only in the cluster that issued them"
-              .formatted(GroupIdCodec.text(token.getGroup()), consensus.groupId()));
+              .formatted(GroupIdCodec.text(token.getGroup()), source.groupId()));
     }
     if (token.getIndex() > state.applied().index()) {
       // If the write that the client's consistency token refers to was lost, fail immediately
@@ -292,11 +281,6 @@ final class ReadBarrier {
     };
   }
 
-  private boolean isLeaseHeld(long term) {
-    Leadership now = consensus.leadership();
-    return now.ready() && now.term() == term && lease.held(term).isPresent();
-  }
-
   private long stalenessBound(StateView view) {
     ConfirmedReadIndex point = cached();
     return point != null && point.index() <= view.applied().index()
@@ -319,6 +303,10 @@ final class ReadBarrier {
 
   private @Nullable ConfirmedReadIndex cached() {
     CachedReadPoint now = cached;
-    return now != null && now.generation == state.generation() ? now.point : null;
+    ConfirmedReadIndex own = now != null && now.generation == state.generation() ? now.point : null;
+    ConfirmedReadIndex latest = source.latestReadIndex();
+    return latest == null || (own != null && own.asOfNanos() - latest.asOfNanos() > 0)
+        ? own
+        : latest;
   }
 }

@@ -6,35 +6,39 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.raft.Consensus;
-import io.quorate.server.raft.LeaderChangeNotifier;
-import io.quorate.server.raft.PeerAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Obtains a read index from the current leader, whether local or remote, and retries across leader
  * changes until the deadline.
  */
-final class ReadIndexResolver {
+public final class ReadIndexResolver {
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
-  private final Consensus consensus;
-  private final LeaderReadIndex local;
-  private final RemoteReadIndex remote;
-  private final LeaderChangeNotifier leaderChanges;
+  private final Function<Consistency, CompletableFuture<ConfirmedReadIndex>> attempt;
+  private final Function<Duration, CompletableFuture<?>> pause;
+  private final Supplier<String> leaderAddress;
 
-  ReadIndexResolver(
-      Consensus consensus,
-      LeaderReadIndex local,
-      RemoteReadIndex remote,
-      LeaderChangeNotifier leaderChanges) {
-    this.consensus = consensus;
-    this.local = local;
-    this.remote = remote;
-    this.leaderChanges = leaderChanges;
+  /**
+   * Creates a resolver.
+   *
+   * @param attempt makes one attempt to obtain a read index
+   * @param pause returns a future that completes after the given delay, or earlier if a retry may
+   *     succeed
+   * @param leaderAddress supplies the leader's address for errors, or an empty string
+   */
+  public ReadIndexResolver(
+      Function<Consistency, CompletableFuture<ConfirmedReadIndex>> attempt,
+      Function<Duration, CompletableFuture<?>> pause,
+      Supplier<String> leaderAddress) {
+    this.attempt = attempt;
+    this.pause = pause;
+    this.leaderAddress = leaderAddress;
   }
 
   /**
@@ -44,25 +48,14 @@ final class ReadIndexResolver {
    *
    * @param level {@code LINEARIZABLE}, {@code LEASE} or {@code BOUNDED}
    */
-  CompletableFuture<ConfirmedReadIndex> get(Consistency level, Deadline deadline) {
-    CompletableFuture<ConfirmedReadIndex> first = attempt(level);
+  public CompletableFuture<ConfirmedReadIndex> get(Consistency level, Deadline deadline) {
+    CompletableFuture<ConfirmedReadIndex> first = attempt.apply(level);
     if (first.isDone() && !first.isCompletedExceptionally()) {
       return first;
     }
     CompletableFuture<ConfirmedReadIndex> result = new CompletableFuture<>();
     completeOrRetry(first, level, deadline, result);
     return result.orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  private CompletableFuture<ConfirmedReadIndex> attempt(Consistency level) {
-    if (!consensus.leadership().isLeader()) {
-      return remote.get(level);
-    }
-    return switch (level) {
-      case LEASE -> local.leased();
-      case BOUNDED -> local.recent();
-      default -> local.confirm();
-    };
   }
 
   private void completeOrRetry(
@@ -86,9 +79,9 @@ final class ReadIndexResolver {
             result.completeExceptionally(noLeader(cause.getMessage()));
           } else if (!result.isDone()) {
             NodeThreads.watch(
-                leaderChanges
-                    .next(RETRY_DELAY)
-                    .thenRun(() -> completeOrRetry(attempt(level), level, deadline, result)));
+                pause
+                    .apply(RETRY_DELAY)
+                    .thenRun(() -> completeOrRetry(attempt.apply(level), level, deadline, result)));
           }
         });
   }
@@ -100,15 +93,9 @@ final class ReadIndexResolver {
   }
 
   private RequestException noLeader(@Nullable String cause) {
-    String leader =
-        consensus
-            .membership()
-            .peer(consensus.leadership().leader())
-            .map(PeerAddress::grpc)
-            .orElse("");
     RequestException unavailable =
         RequestException.unavailable(
             "no leader confirmed its leadership within the deadline; last error: " + cause);
-    return new RequestException(unavailable.error().toBuilder().setLeader(leader).build());
+    return new RequestException(unavailable.error().toBuilder().setLeader(leaderAddress.get()).build());
   }
 }

@@ -17,10 +17,7 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.raft.Consensus;
-import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.storage.state.StateAccess;
-import io.quorate.server.transport.peer.PeerTransport;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
@@ -64,7 +61,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
    */
   private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(1);
 
-  private final Consensus consensus;
+  private final ReadSource source;
   private final ReadBarrier barrier;
   private final StateAccess state;
   private final ResponseHeaderBuilder headers;
@@ -98,51 +95,19 @@ public final class ReadService implements ReadApi, AutoCloseable {
    * @param executor the executor that starts reads, which may block while the state is unavailable
    */
   public ReadService(
-      Consensus consensus,
+      ReadSource source,
       StateAccess state,
-      PeerTransport transport,
-      LeaderReadIndex readIndex,
-      LeaderChangeNotifier leaderChanges,
-      String nodeName,
-      CursorLimits cursorLimits,
-      Consumer<CorruptStateException> onCorruption,
-      Executor executor) {
-    this(
-        consensus,
-        state,
-        transport,
-        readIndex,
-        leaderChanges,
-        nodeName,
-        cursorLimits,
-        onCorruption,
-        executor,
-        System::nanoTime);
-  }
-
-  ReadService(
-      Consensus consensus,
-      StateAccess state,
-      PeerTransport transport,
-      LeaderReadIndex readIndex,
-      LeaderChangeNotifier leaderChanges,
       String nodeName,
       CursorLimits cursorLimits,
       Consumer<CorruptStateException> onCorruption,
       Executor executor,
       LongSupplier nanoTime) {
     this.executor = executor;
-    this.consensus = consensus;
-    var readPoints =
-        new ReadIndexResolver(
-            consensus,
-            readIndex,
-            new RemoteReadIndex(consensus, transport, nanoTime),
-            leaderChanges);
-    this.barrier = new ReadBarrier(consensus, state, readPoints, readIndex.lease(), nanoTime);
+    this.source = source;
+    this.barrier = new ReadBarrier(source, state, nanoTime);
     this.state = state;
-    this.headers = new ResponseHeaderBuilder(consensus, nodeName);
-    this.cursors = new ScanCursorTable(state, consensus.self(), cursorLimits, nanoTime);
+    this.headers = new ResponseHeaderBuilder(source, nodeName);
+    this.cursors = new ScanCursorTable(state, source.nodeId(), cursorLimits, nanoTime);
     this.failures = new ReadErrorMapper(state, onCorruption);
   }
 
@@ -281,13 +246,13 @@ public final class ReadService implements ReadApi, AutoCloseable {
               request.getOptions(),
               call,
               new FirstPageScan.OfStream(
-                  ScanRange.of(consensus.groupId(), request), cursors, failures, call.memory()));
+                  ScanRange.of(source.groupId(), request), cursors, failures, call.memory()));
         });
   }
 
   private CompletableFuture<ReadReply> readPage(
       ScanRequest request, ReadOptions options, RequestContext call) {
-    ScanRange range = ScanRange.of(consensus.groupId(), request);
+    ScanRange range = ScanRange.of(source.groupId(), request);
     if (request.getPage().isEmpty()) {
       return serve(
           options,

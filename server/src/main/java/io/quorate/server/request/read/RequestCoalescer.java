@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * arrive during a round share the next one, so a caller never gets the result of a round that
  * started before its call. Thread-safe.
  */
-final class RequestCoalescer<T> {
+public final class RequestCoalescer<T> {
   private final Supplier<CompletableFuture<T>> round;
   private @Nullable CompletableFuture<T> queued; // guarded by this
   private boolean running; // guarded by this
@@ -22,7 +22,7 @@ final class RequestCoalescer<T> {
    * @param round starts one execution of the operation and returns a future that must complete in
    *     bounded time
    */
-  RequestCoalescer(Supplier<CompletableFuture<T>> round) {
+  public RequestCoalescer(Supplier<CompletableFuture<T>> round) {
     this.round = round;
   }
 
@@ -30,7 +30,7 @@ final class RequestCoalescer<T> {
    * Requests an execution of the operation that starts after this call, and returns its result. The
    * future is shared with other callers, so the caller must not complete it.
    */
-  CompletableFuture<T> join() {
+  public CompletableFuture<T> join() {
     CompletableFuture<T> joined;
     boolean first;
     synchronized (this) {

@@ -5,8 +5,6 @@ import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.GroupIdCodec;
-import io.quorate.server.raft.Consensus;
-import io.quorate.server.raft.Leadership;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,22 +14,21 @@ import org.jspecify.annotations.Nullable;
 final class ResponseHeaderBuilder {
   private record Group(String id, ByteString bytes) {}
 
-  private final Consensus consensus;
+  private final ReadSource source;
   private final String nodeName;
   private volatile @Nullable Group group;
 
-  ResponseHeaderBuilder(Consensus consensus, String nodeName) {
-    this.consensus = consensus;
+  ResponseHeaderBuilder(ReadSource source, String nodeName) {
+    this.source = source;
     this.nodeName = nodeName;
   }
 
   ResponseHeader of(StateView view, ReadCondition condition, long stalenessMs) {
-    Leadership leadership = consensus.leadership();
-    return ResponseHeader.newBuilder()
+    ResponseHeader.Builder header = ResponseHeader.newBuilder();
+    source.describe(header);
+    return header
         .setNode(nodeName)
-        .setRole(leadership.role().label())
         .setEpoch(view.epoch())
-        .setTerm(leadership.term())
         .setAppliedIndex(Math.max(0, view.applied().index()))
         .setReadIndex(Math.max(0, condition.index()))
         .setMethod(condition.method())
@@ -46,7 +43,7 @@ final class ResponseHeaderBuilder {
   }
 
   private ByteString groupBytes() {
-    String id = consensus.groupId();
+    String id = source.groupId();
     Group cached = group;
     if (cached == null || !cached.id.equals(id)) {
       cached = new Group(id, GroupIdCodec.bytes(id));

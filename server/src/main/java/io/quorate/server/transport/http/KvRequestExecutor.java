@@ -125,16 +125,18 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
 
   CompletableFuture<ReadReply> read(
       ReadRequest.Builder read, @Nullable ReadConsistency consistency, RequestContext context) {
-    read.getOptionsBuilder().setConsistency(consistency(consistency));
+    // A read without options gets the node's default consistency level.
+    if (consistency != null) {
+      read.getOptionsBuilder().setConsistency(consistency(consistency));
+    }
     return api.get().reads().read(read.build(), context);
   }
 
-  private static Consistency consistency(@Nullable ReadConsistency level) {
+  private static Consistency consistency(ReadConsistency level) {
     return switch (level) {
       case LEASE -> Consistency.LEASE;
       case EVENTUAL -> Consistency.EVENTUAL;
       case LINEARIZABLE -> Consistency.LINEARIZABLE;
-      case null -> Consistency.LINEARIZABLE;
     };
   }
 

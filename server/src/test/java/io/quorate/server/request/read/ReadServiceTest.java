@@ -66,12 +66,7 @@ class ReadServiceTest {
     replica = new EngineReplica(directory);
     readIndex = new LeaderReadIndex(group, transport, nanos::get);
     service =
-        new ReadService(
-            group,
-            replica,
-            transport,
-            readIndex,
-            new LeaderChangeNotifier(group),
+        new ReadService(new MemberReadSource(group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get), replica,
             "n1",
             new CursorLimits(64, Duration.ofMinutes(1)),
             corruptions::add,
@@ -542,12 +537,7 @@ class ReadServiceTest {
   void aNodeThatHasAppliedNothingServesLocalReads() throws Exception {
     try (EngineReplica fresh = new EngineReplica(directory.resolve("fresh"));
         ReadService freshService =
-            new ReadService(
-                group,
-                fresh,
-                transport,
-                readIndex,
-                new LeaderChangeNotifier(group),
+            new ReadService(new MemberReadSource(group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get), fresh,
                 "n1",
                 new CursorLimits(64, Duration.ofMinutes(1)),
                 corruptions::add,

@@ -59,12 +59,7 @@ class ScanTest {
 
   private ReadService newService(FakeGroup node) {
     var transport = new FakePeerTransport();
-    return new ReadService(
-        node,
-        replica,
-        transport,
-        new LeaderReadIndex(node, transport, nanos::get),
-        new LeaderChangeNotifier(node),
+    return new ReadService(new MemberReadSource(node, transport, new LeaderReadIndex(node, transport, nanos::get), new LeaderChangeNotifier(node), nanos::get), replica,
         "n1",
         LIMITS,
         _ -> {},

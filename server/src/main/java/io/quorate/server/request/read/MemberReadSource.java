@@ -1,0 +1,78 @@
+package io.quorate.server.request.read;
+
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.LeaderChangeNotifier;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.transport.peer.PeerTransport;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/** Obtains read indexes for a member, from itself if it is the leader and otherwise from the leader. */
+public final class MemberReadSource implements ReadSource {
+  private final Consensus consensus;
+  private final LeaderReadIndex local;
+  private final RemoteReadIndex remote;
+  private final ReadIndexResolver resolver;
+
+  public MemberReadSource(
+      Consensus consensus,
+      PeerTransport transport,
+      LeaderReadIndex local,
+      LeaderChangeNotifier leaderChanges,
+      LongSupplier nanoTime) {
+    this.consensus = consensus;
+    this.local = local;
+    this.remote = new RemoteReadIndex(consensus, transport, nanoTime);
+    this.resolver = new ReadIndexResolver(this::attempt, leaderChanges::next, this::leaderAddress);
+  }
+
+  @Override
+  public String groupId() {
+    return consensus.groupId();
+  }
+
+  @Override
+  public String nodeId() {
+    return consensus.self();
+  }
+
+  @Override
+  public void describe(ResponseHeader.Builder header) {
+    Leadership leadership = consensus.leadership();
+    header.setRole(leadership.role().label()).setTerm(leadership.term());
+  }
+
+  @Override
+  public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
+    return resolver.get(level, deadline);
+  }
+
+  private CompletableFuture<ConfirmedReadIndex> attempt(Consistency level) {
+    if (!consensus.leadership().isLeader()) {
+      return remote.get(level);
+    }
+    return switch (level) {
+      case LEASE -> local.leased();
+      case BOUNDED -> local.recent();
+      default -> local.confirm();
+    };
+  }
+
+  private String leaderAddress() {
+    return consensus
+        .membership()
+        .peer(consensus.leadership().leader())
+        .map(PeerAddress::grpc)
+        .orElse("");
+  }
+
+  @Override
+  public boolean holdsLease(long term) {
+    Leadership now = consensus.leadership();
+    return now.ready() && now.term() == term && local.lease().held(term).isPresent();
+  }
+}
