@@ -9,7 +9,7 @@ import io.quorate.client.internal.StatusDecoder;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.Node;
+import io.quorate.server.node.ServerNode;
 import java.util.Optional;
 
 /**
@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 public final class EmbeddedNode implements AutoCloseable {
   private final NodeConfig config;
-  private final Node node;
+  private final ServerNode node;
   private final QuorateClient client;
   private final CloseableStack resources;
 
@@ -32,7 +32,7 @@ public final class EmbeddedNode implements AutoCloseable {
    * @param client a client of the node's cluster
    * @param resources the resources to release on close, including the node itself
    */
-  EmbeddedNode(NodeConfig config, Node node, QuorateClient client, CloseableStack resources) {
+  EmbeddedNode(NodeConfig config, ServerNode node, QuorateClient client, CloseableStack resources) {
     this.config = config;
     this.node = node;
     this.client = client;

@@ -1,11 +1,12 @@
 package io.quorate.embedded;
 
 import io.quorate.client.QuorateClient;
+import io.quorate.server.ServerNodes;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RenamedSettings;
-import io.quorate.server.node.Node;
+import io.quorate.server.node.ServerNode;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.status.NodeState;
 import io.quorate.store.DurableFiles;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,6 +162,23 @@ public final class EmbeddedNodeBuilder {
   }
 
   /**
+   * Makes the node a mirror, which serves reads from its own copy of the data but is not a member
+   * of the cluster. Its client sends writes to the leader. {@link #start} returns once the mirror
+   * has data, which it may have from an earlier run while no upstream is reachable.
+   *
+   * @param upstreams the {@code host:port} of members or other mirrors, in order of preference; at
+   *     least one
+   * @return this builder
+   * @throws IllegalArgumentException if no upstream is given
+   */
+  public EmbeddedNodeBuilder mirrorOf(String... upstreams) {
+    if (upstreams.length == 0) {
+      throw new IllegalArgumentException("a mirror needs the address of at least one upstream");
+    }
+    return set("mirror.upstreams", String.join(",", upstreams));
+  }
+
+  /**
    * Makes the node one of several voters that bootstrap a cluster together. Start every voter with
    * the same list; {@link #start} returns once all of them are running.
    *
@@ -219,7 +238,7 @@ public final class EmbeddedNodeBuilder {
 
   private EmbeddedNode start(CloseableStack resources) throws IOException, InterruptedException {
     NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
-    Node node = resources.add(new Node(config));
+    ServerNode node = resources.add(ServerNodes.create(config, UnaryOperator.identity()));
     String name = config.node().name();
     QuorateClient client =
         resources.add(
@@ -237,7 +256,9 @@ public final class EmbeddedNodeBuilder {
       if (node.retiredReason().isPresent() || NodeState.of(status) == NodeState.HALTED) {
         throw new StartupException(node.retiredReason().orElse(status.getReason()));
       }
-      if (NodeState.of(status) == NodeState.UNCONFIRMED) {
+      if (NodeState.of(status) == NodeState.UNCONFIRMED
+          || (NodeState.of(status) == NodeState.CUT_OFF
+              && status.getMirror().getAppliedIndex() > 0)) {
         break;
       }
       Thread.sleep(POLL_INTERVAL);
@@ -285,7 +306,9 @@ public final class EmbeddedNodeBuilder {
       effective.put(MEMBERS, name + "=" + joinAddress);
     }
     NodeConfig config = NodeConfig.load(null, Map.of(), effective);
-    if (effective.containsKey(MEMBERS) || effective.containsKey(ROLE)) {
+    if (effective.containsKey(MEMBERS)
+        || effective.containsKey(ROLE)
+        || config.mirror().isEnabled()) {
       return config;
     }
     effective.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());

@@ -3,13 +3,14 @@ package io.quorate.status;
 import io.quorate.proto.v1.NodeStatusOrBuilder;
 import java.util.Locale;
 
-/** The role that a node reports in its status: its Raft role, or witness. */
+/** The role that a node reports in its status: its Raft role, witness or mirror. */
 public enum NodeRole {
   LEADER,
   FOLLOWER,
   CANDIDATE,
   LEARNER,
   WITNESS,
+  MIRROR,
   NONE,
   /** The node reported no role, or a role that only a newer release knows. */
   UNKNOWN;

@@ -1,7 +1,9 @@
 package io.quorate.command;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.quorate.proto.internal.v1.LogCommand;
 import io.quorate.proto.internal.v1.LogEntry;
 import java.io.IOException;
@@ -69,6 +71,22 @@ public final class EntryCodec {
     }
     return new Entry(
         wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
+  }
+
+  /** Returns {@link Entry#wallMs} of a valid serialized entry, without decoding its commands. */
+  public static long wallMs(ByteString entry) {
+    try {
+      CodedInputStream in = entry.newCodedInput();
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (WireFormat.getTagFieldNumber(tag) == LogEntry.WALL_MS_FIELD_NUMBER) {
+          return in.readUInt64();
+        }
+        in.skipField(tag);
+      }
+      return 0;
+    } catch (IOException e) {
+      throw new InvalidCommandException("cannot decode a log entry: " + e.getMessage());
+    }
   }
 
   private static Requester requester(LogCommand wire) {

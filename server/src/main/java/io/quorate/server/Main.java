@@ -4,7 +4,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.Node;
+import io.quorate.server.node.ServerNode;
 import io.quorate.server.node.SystemPropertyDefaults;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -93,9 +93,9 @@ public final class Main {
     // reports the same event in a single line.
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
     CountDownLatch stopped = new CountDownLatch(1);
-    Node node;
+    ServerNode node;
     try {
-      node = new Node(config, kvDecorator);
+      node = ServerNodes.create(config, kvDecorator);
     } catch (StartupException | IOException e) {
       return reportStartupFailure(e);
     }
@@ -135,7 +135,7 @@ public final class Main {
    * Starts the node. A removed or halted node keeps running so that it can report the reason. If it
    * exited, its process supervisor would only restart it.
    */
-  private static void start(Node node) throws IOException, InterruptedException {
+  private static void start(ServerNode node) throws IOException, InterruptedException {
     try {
       node.start();
     } catch (StartupException e) {

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ReplicaStatus;
@@ -104,6 +105,7 @@ public final class MetricTable {
       metrics.cursors(() -> 0);
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
+      metrics.mirror(MirrorStatus::getDefaultInstance, true);
       metrics.logShipping(() -> 0, () -> 0);
       metrics.snapshots(() -> 0, () -> 0, () -> 0);
       metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));

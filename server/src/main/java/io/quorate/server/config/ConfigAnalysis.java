@@ -77,19 +77,19 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     String source =
         mirror.upstreams().isEmpty()
             ? """
-              Mirror     This node is a file-based replica of %s. It never contacts the cluster, so
-                         it serves only eventual and token reads, and rejects writes.\
-              """
+            Mirror     This node is a file-based replica of %s. It never contacts the cluster, so
+                       it serves only eventual and token reads, and rejects writes.\
+            """
                 .formatted(mirror.repository())
             : """
-              Mirror     This node follows %s. It serves reads, rejects writes,
-                         and never counts toward a quorum or a write concern.
-              Failures   If no upstream is available, %s.
-                         Without a path to the leader it serves only eventual and token reads, and
-                         after %s it is no longer ready.
-              Outage     The log retains %s: at %s of writes per second, a mirror that follows this one
-                         can be offline for %s and still catch up without a full sync.\
-              """
+            Mirror     This node follows %s. It serves reads, rejects writes,
+                       and never counts toward a quorum or a write concern.
+            Failures   If no upstream is available, %s.
+                       Without a path to the leader it serves only eventual and token reads, and
+                       after %s it is no longer ready.
+            Outage     The log retains %s: at %s of writes per second, a mirror that follows this one
+                       can be offline for %s and still catch up without a full sync.\
+            """
                 .formatted(
                     String.join(", or else ", mirror.upstreams()),
                     mirror.fallback()

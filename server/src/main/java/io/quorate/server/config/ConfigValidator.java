@@ -1,5 +1,8 @@
 package io.quorate.server.config;
 
+import static io.quorate.server.config.SecuritySettings.*;
+import static io.quorate.server.config.SettingCatalog.*;
+
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -207,18 +210,22 @@ final class ConfigValidator {
           "a node either follows mirror.upstreams or serves a repository: remove one of them");
     }
     String mirror = get(upstreams).isEmpty() ? repository.name() : upstreams.name();
-    String conflict = "applies only to members, but %s makes this node a mirror: remove one of them";
+    String conflict =
+        "applies only to members, but %s makes this node a mirror: remove one of them";
     checkEquals(MEMBERS, List.of(), conflict.formatted(mirror));
     checkEquals(REPLICATION_ROLE, ReplicationRole.NONE, conflict.formatted(mirror));
     checkEquals(NODE_ROLE, IntendedRole.VOTER, conflict.formatted(mirror));
     if (areResolved(ADVERTISE_HOST, LISTEN_GRPC_PORT)
-        && get(upstreams).equals(List.of(new Address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT))))) {
+        && get(upstreams)
+            .equals(List.of(new Address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT))))) {
       addProblem(upstreams, "names only this node itself: list a member or another mirror");
     }
   }
 
   private <T> void checkEquals(Setting<T> key, T expected, String expectation) {
-    if (areResolved(key) && settings.explicit().contains(key.name()) && !get(key).equals(expected)) {
+    if (areResolved(key)
+        && settings.explicit().contains(key.name())
+        && !get(key).equals(expected)) {
       addProblem(key, expectation);
     }
   }

@@ -12,9 +12,9 @@ final class MirrorSettings {
           "mirror.upstreams",
           SettingTypes.ADDRESSES,
           List.of(),
-          "The gRPC addresses (host:port) of the members or mirrors that this node follows, in order"
-              + " of preference. Setting it makes the node a mirror, which serves reads but is not"
-              + " a member of the cluster.");
+          "The gRPC addresses (host:port) of the members or mirrors that this node follows, in"
+              + " order of preference. Setting it makes the node a mirror, which serves reads but"
+              + " is not a member of the cluster.");
   static final Setting<Boolean> FALLBACK =
       constant(
           "mirror.fallback",

@@ -114,8 +114,7 @@ final class SettingCatalog {
               List.of(LISTEN_HOST, PRIMARY_ADDRESS, MirrorSettings.UPSTREAMS),
               LISTEN_HOST.name(),
               settings ->
-                  HostNames.advertisedHost(
-                      settings.get(LISTEN_HOST), firstContact(settings))),
+                  HostNames.advertisedHost(settings.get(LISTEN_HOST), firstContact(settings))),
           "The host name or IP address at which clients and other nodes reach this node.");
   static final Setting<Path> NODE_DATA_DIR =
       byRole(

@@ -16,12 +16,14 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.StateAccess;
+import io.quorate.status.MirrorReports;
 import io.quorate.status.ReplicaState;
 import java.time.Duration;
 import java.util.Collection;
@@ -153,6 +155,11 @@ public final class Metrics implements AutoCloseable {
         "Highest log index known to be committed",
         replicator,
         it -> (double) it.commitIndex());
+    state(state);
+  }
+
+  /** Registers the gauges for the applied and the flushed position of the state machine. */
+  public void state(StateAccess state) {
     gauge(
         "quorate.applied.index",
         "Highest log index applied to the state machine",
@@ -346,6 +353,40 @@ public final class Metrics implements AutoCloseable {
     counter("quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
     counter("quorate.snapshot.received.bytes", "Checkpoint bytes received", bytesReceived);
     counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
+  }
+
+  /**
+   * Registers the meters of a node that is a mirror.
+   *
+   * @param hasUpstream false for a file-based replica
+   */
+  public void mirror(Supplier<MirrorStatus> status, boolean hasUpstream) {
+    gauge(
+        "quorate.mirror.serving",
+        "1 if this mirror is ready to serve reads",
+        () -> status.get().getServesReads() ? 1 : 0);
+    counter(
+        "quorate.mirror.full.syncs",
+        "Times that this mirror has replaced its data with a snapshot",
+        () -> status.get().getFullSyncs());
+    if (!hasUpstream) {
+      return;
+    }
+    gauge(
+        "quorate.mirror.staleness.seconds",
+        "Upper bound on the age of this mirror's data, measured from the leader; +Inf if unknown",
+        () -> {
+          MirrorStatus now = status.get();
+          return now.hasStalenessMs() ? now.getStalenessMs() / 1e3 : Double.POSITIVE_INFINITY;
+        });
+    gauge(
+        "quorate.mirror.connected",
+        "1 if this mirror receives the log of an upstream",
+        () -> status.get().getState().equals(MirrorReports.FOLLOWING) ? 1 : 0);
+    counter(
+        "quorate.mirror.received.bytes",
+        "Log and snapshot bytes that this mirror has received",
+        () -> status.get().getBytesReceived());
   }
 
   /** Registers the meters for the mirrors that follow this node directly. */

@@ -31,16 +31,12 @@ import io.quorate.server.raft.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
-import io.quorate.server.security.AuditFile;
-import io.quorate.server.security.AuditLog;
 import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.EnforcementLog;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
-import io.quorate.server.storage.disk.DiskSpaceConfig;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.transport.grpc.GrpcServer;
@@ -57,11 +53,9 @@ import io.quorate.server.transport.rpc.GroupScopedChannels;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.store.DurableFiles;
-import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -76,7 +70,7 @@ import org.slf4j.LoggerFactory;
  * <p>A node starts in two steps. It first opens the gRPC port and responds to Hello requests, so
  * that the members can discover each other. Once its group is known, it opens the {@link Group}.
  */
-public final class Node implements AutoCloseable {
+public final class Node implements ServerNode {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -128,10 +122,11 @@ public final class Node implements AutoCloseable {
     try (var _ = fatalErrors.enter()) {
       this.config = config;
       this.kvDecorator = kvDecorator;
-      this.security = loadCertificates(config);
+      this.security = NodeComponents.loadCertificates(config);
       this.directory =
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
+      directory.requireNoMirrorData();
       this.policies = new AuthPolicyStore(directory::authPolicyFile, security.mode().acceptsTls());
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
       BootstrapState bootstrapState = new BootstrapState(profile, directory);
@@ -139,17 +134,13 @@ public final class Node implements AutoCloseable {
       this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      AuditLog audit = resources.add(new AuditFile(config.audit(), profile.name())).log();
-      this.authorizer =
-          new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
-      EnforcementLog.start(policies, config.auth().required());
-      resources.add(authorizer.startRevocationChecks(policies));
+      this.authorizer = NodeComponents.authorizer(config, policies, resources);
       this.serving = new NodeServingState(profile, directory, bootstrap, security, authorizer);
       this.peers =
           new PeerVerifier(
               security, new KnownMembers(profile, directory, serving), authorizer::deniedPeer);
       Path dataDir = config.node().dataDir();
-      this.disk = resources.add(new DiskSpaceMonitor(dataDir, diskConfig(config), Node::logSpace));
+      this.disk = resources.add(NodeComponents.diskMonitor(config));
       this.checkpoints =
           resources.add(
               new CheckpointServer(dataDir, groups::checkpoints, TransferConfig.of(config)));
@@ -164,14 +155,8 @@ public final class Node implements AutoCloseable {
               bootstrapState::onPeerConnected);
       this.errors = new GrpcErrorMapper(profile.name());
       this.grpc =
-          new GrpcServer(
-              config.listen().host(),
-              config.listen().grpcPort(),
-              config.limits().messageBytes(),
-              errors,
-              serving::notServingMessage,
-              security,
-              authorizer);
+          NodeComponents.grpcServer(
+              config, errors, serving::notServingMessage, security, authorizer);
       grpc.add(nodes.verifiedBy(peers, errors));
       grpc.add(resources.add(new SnapshotService(checkpoints)));
       grpc.add(
@@ -196,63 +181,28 @@ public final class Node implements AutoCloseable {
     }
   }
 
+  @Override
   public TransportSecurity security() {
     return security;
-  }
-
-  private static TransportSecurity loadCertificates(NodeConfig config) {
-    try {
-      return TransportSecurity.load(config);
-    } catch (TlsConfigException e) {
-      throw StartupException.misconfigured(String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static DiskSpaceConfig diskConfig(NodeConfig config) {
-    long free = config.disk().minFreeBytes();
-    return new DiskSpaceConfig(
-        config.disk().ballastBytes(),
-        Math.max(4 * free, free + 1),
-        free,
-        Math.max(free / 2, 1 << 20),
-        Duration.ofMillis(200));
-  }
-
-  private static void logSpace(DiskSpace space, long usableBytes) {
-    LOG.warn("disk space is {}: {} bytes usable", space, usableBytes);
-  }
-
-  /**
-   * Opens the network ports, discovers the cluster and starts serving. Blocks until this node is a
-   * running member of the cluster.
-   *
-   * @throws StartupException if the node cannot start; see {@link Bootstrap#run}
-   */
-  public void start() throws IOException, InterruptedException {
-    listen();
-    serve();
   }
 
   /**
    * Runs the first step of {@link #start}: opens the gRPC port. The node then reports its identity
    * to peers, but serves no other requests yet.
    */
+  @Override
   public void listen() throws IOException {
     RaftPortCheck.check(config.listen());
-    grpc.start();
-    if (security.mode().acceptsTls()) {
-      resources.add(
-          new PeriodicTask("quorate-tls-reload", config.tls().reloadInterval(), security::poll));
-    }
-    // Client requests have completed by the time this runs. Peer connections never close on their
-    // own, so a longer grace period would not help.
-    resources.add(() -> grpc.stop(Duration.ofMillis(100)));
+    NodeComponents.listen(grpc, config, security, resources);
   }
 
   /**
    * Runs the second step of {@link #start}: discovers the cluster, opens the local Raft group and
-   * starts serving requests.
+   * starts serving requests. Blocks until this node is a running member of the cluster.
+   *
+   * @throws StartupException if the node cannot start; see {@link Bootstrap#run}
    */
+  @Override
   public void serve() throws IOException, InterruptedException {
     try (var _ = fatalErrors.enter()) {
       joinAndServe();
@@ -410,10 +360,7 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /**
-   * Makes this node the handler of uncaught exceptions on all threads of the JVM, and runs the
-   * callback on a fatal error. Intended for a standalone server, not for an embedded node.
-   */
+  @Override
   public void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
     var _ = serving.fatalError.thenRun(onFatalError);
@@ -436,26 +383,22 @@ public final class Node implements AutoCloseable {
     return GroupIdentities.of(group.groupId(), group.epoch(), config.cluster());
   }
 
-  /**
-   * Returns this node's own status, which is available even before the group is open. Thread-safe.
-   */
+  @Override
   public NodeStatus status() {
     return serving.status();
   }
 
-  /** Returns why this node cannot serve clients, or empty if it is ready. Thread-safe. */
+  @Override
   public Optional<String> notReadyReason() {
     return serving.notReadyReason();
   }
 
-  /**
-   * Returns why this node has permanently stopped serving clients, or empty if it has not.
-   * Thread-safe.
-   */
+  @Override
   public Optional<String> retiredReason() {
     return serving.retiredReason();
   }
 
+  @Override
   public boolean isStopping() {
     return serving.isStopping();
   }

@@ -7,7 +7,6 @@ import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.election.LeadershipHooks.Observation;
 import io.quorate.server.config.ReplicationRole;
-import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -174,11 +173,8 @@ final class NodeServingState implements NodeHealth {
   }
 
   String metrics() {
-    String metrics = open().map(Group::metrics).orElse("");
-    return security.mode().acceptsTls()
-        ? metrics
-            + TlsMetrics.scrape(profile.cluster(), profile.name(), security.expiries(), security)
-        : metrics;
+    return open().map(Group::metrics).orElse("")
+        + NodeComponents.tlsMetrics(profile.cluster(), profile.name(), security);
   }
 
   NodeStatus status() {

@@ -67,7 +67,8 @@ public final class AuthAdmin implements AuthApi {
     return reads.authPolicy(call).thenApply(AuthAdmin::withoutHashes);
   }
 
-  private static AuthPolicy withoutHashes(AuthPolicy policy) {
+  /** Returns a policy in the form in which clients may see it. */
+  public static AuthPolicy withoutHashes(AuthPolicy policy) {
     AuthPolicy.Builder result = policy.toBuilder();
     result.getTokensBuilderList().forEach(AuthToken.Builder::clearHash);
     return result.build();

@@ -65,7 +65,11 @@ final class RequestPipeline {
         core.resources.add(
             new ReadService(
                 new MemberReadSource(
-                    core.replicator, core.peerConnections, readIndex, leaderChanges, System::nanoTime),
+                    core.replicator,
+                    core.peerConnections,
+                    readIndex,
+                    leaderChanges,
+                    System::nanoTime),
                 core.state,
                 core.node.profile().name(),
                 new CursorLimits(

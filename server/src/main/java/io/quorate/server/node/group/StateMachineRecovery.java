@@ -92,7 +92,8 @@ public final class StateMachineRecovery
     return recovery;
   }
 
-  private static void loadLibrary(DataDirectory directory) {
+  /** Loads the RocksDB native library, preferably from the data directory. */
+  public static void loadLibrary(DataDirectory directory) {
     RocksLibrary.loadFrom(directory.nativeLibrary())
         .ifPresent(
             reason ->
@@ -212,7 +213,8 @@ public final class StateMachineRecovery
         e);
   }
 
-  private static StoreOptions options(NodeConfig config) {
+  /** Returns the storage options that the configuration specifies. */
+  public static StoreOptions options(NodeConfig config) {
     StoreOptions defaults = StoreOptions.DEFAULT;
     // The memtable setting is the total for all column families, and any one of them may use all
     // of it. They are flushed together, so a smaller limit per family would flush the other

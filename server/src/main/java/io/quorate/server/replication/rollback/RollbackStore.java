@@ -7,6 +7,7 @@ import com.google.protobuf.TextFormat;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
+import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -119,6 +120,53 @@ public final class RollbackStore {
             .setDocuments(changed.documents())
             .setCollections(changed.collections())
             .setIncomplete(isIncomplete(log, state, end.index()))
+            .build();
+    writeDescription(rollback);
+    return Optional.of(rollback);
+  }
+
+  /**
+   * Saves the effects of the entries after {@code commonIndex} that a mirror has applied and the
+   * cluster has discarded. Returns empty if they changed no key or document.
+   *
+   * @param continuedIn the cluster's current epoch
+   */
+  public Optional<Rollback> addApplied(StateView state, long commonIndex, long continuedIn)
+      throws IOException {
+    TermIndex end = new TermIndex(state.applied().term(), commonIndex);
+    long firstChange = state.firstChangeAfter(end);
+    // The discarded entries can span several terms, so search again in each earlier one.
+    while (firstChange > state.firstChange()) {
+      Change before = state.changes(firstChange - 1, 1).getFirst().change();
+      if (before.getIndex() <= commonIndex) {
+        break;
+      }
+      end = new TermIndex(before.getTerm(), commonIndex);
+      firstChange = state.firstChangeAfter(end);
+    }
+    String name = "epoch-%d-index-%d".formatted(state.epoch(), state.applied().index());
+    DurableFiles.createDirectories(directory);
+    var changed = new RolledBackChanges(state, _ -> true);
+    changed.collect(firstChange, directory.resolve(name + CHANGES));
+    if (changed.isEmpty()) {
+      Files.delete(directory.resolve(name + CHANGES));
+      return Optional.empty();
+    }
+    changed.writeRecords(directory.resolve(name + RECORDS));
+    boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
+    Rollback rollback =
+        Rollback.newBuilder()
+            .setName(name)
+            .setNode(node)
+            .setEpoch(state.epoch())
+            .setContinuedIn(continuedIn)
+            .setIndex(commonIndex)
+            .setFirstChange(isFirst ? firstChange : 0)
+            .setWrittenMs(System.currentTimeMillis())
+            .setKeys(changed.keys())
+            .setDocuments(changed.documents())
+            .setCollections(changed.collections())
+            .setIncomplete(!isFirst)
             .build();
     writeDescription(rollback);
     return Optional.of(rollback);

@@ -72,6 +72,20 @@ public record TransferConfig(
         DEFAULT.memoryBytes());
   }
 
+  /** Returns these settings with another limit on the attempts without progress. */
+  public TransferConfig withAttempts(int limit) {
+    return new TransferConfig(
+        chunkBytes,
+        bytesPerSecond,
+        checkpoints,
+        idleTimeout,
+        limit,
+        minBackoff,
+        maxBackoff,
+        spareBytes,
+        memoryBytes);
+  }
+
   /**
    * Returns the maximum number of concurrent outgoing streams. Each stream holds one chunk in
    * memory, and the transport holds a copy.

@@ -11,7 +11,9 @@ import io.quorate.server.transport.peer.PeerTransport;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
-/** Obtains read indexes for a member, from itself if it is the leader and otherwise from the leader. */
+/**
+ * Obtains read indexes for a member, from itself if it is the leader and otherwise from the leader.
+ */
 public final class MemberReadSource implements ReadSource {
   private final Consensus consensus;
   private final LeaderReadIndex local;

@@ -96,6 +96,7 @@ public final class ReadIndexResolver {
     RequestException unavailable =
         RequestException.unavailable(
             "no leader confirmed its leadership within the deadline; last error: " + cause);
-    return new RequestException(unavailable.error().toBuilder().setLeader(leaderAddress.get()).build());
+    return new RequestException(
+        unavailable.error().toBuilder().setLeader(leaderAddress.get()).build());
   }
 }

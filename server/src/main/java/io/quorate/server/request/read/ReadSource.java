@@ -27,7 +27,9 @@ public interface ReadSource {
    */
   CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline);
 
-  /** Returns the latest read index that was obtained in the background, or null if there is none. */
+  /**
+   * Returns the latest read index that was obtained in the background, or null if there is none.
+   */
   default @Nullable ConfirmedReadIndex latestReadIndex() {
     return null;
   }

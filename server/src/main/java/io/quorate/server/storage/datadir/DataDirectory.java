@@ -539,6 +539,29 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return enteredGroup().map(group -> groupDirectory(group.groupId()).authPolicy());
   }
 
+  /** Returns the directory in which a mirror keeps its data, in the layout of a group. */
+  public GroupDirectory mirrorDirectory() {
+    return new GroupDirectory(root.resolve("mirror"));
+  }
+
+  /** Throws {@link StartupException} if a mirror is about to start on a member's data. */
+  public void requireNoMemberData() {
+    if (enteredGroup().isPresent()) {
+      throw StartupException.misconfigured(
+          "data directory %s belongs to a member of the cluster, but this node is configured as a mirror; remove the mirror settings, or give the mirror an empty node.data_dir"
+              .formatted(root));
+    }
+  }
+
+  /** Throws {@link StartupException} if a member is about to start on a mirror's data. */
+  public void requireNoMirrorData() {
+    if (enteredGroup().isEmpty() && Files.exists(mirrorDirectory().root())) {
+      throw StartupException.misconfigured(
+          "data directory %s belongs to a mirror, but neither mirror.upstreams nor mirror.repository is set; restore that setting, or give the member an empty node.data_dir. To make a new cluster from a mirror, run `quorate mirror promote`"
+              .formatted(root));
+    }
+  }
+
   /** Returns the Ratis storage directory, which has one subdirectory per group ID. */
   public Path groups() {
     return root.resolve("groups");

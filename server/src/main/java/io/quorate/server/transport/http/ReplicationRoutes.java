@@ -229,11 +229,11 @@ final class ReplicationRoutes {
   }
 
   private CompletableFuture<View> fetchView(RequestContext context) {
-    String id = self.get().getNodeId();
+    NodeStatus local = self.get();
     return cluster
         .get()
         .status(StatusRequest.getDefaultInstance(), context)
-        .thenApply(status -> View.of(status, id));
+        .thenApply(status -> View.of(status, local));
   }
 
   private CompletableFuture<Promoted> promote(Promote fields, RequestContext context) {
@@ -290,8 +290,9 @@ final class ReplicationRoutes {
    * all replicas, whereas a replica reports only its own.
    */
   private record View(ClusterStatus cluster, NodeStatus self) {
-    static View of(ClusterStatus cluster, String id) {
-      return new View(cluster, find(cluster, id).orElse(NodeStatus.getDefaultInstance()));
+    static View of(ClusterStatus cluster, NodeStatus local) {
+      // A mirror is not listed among the members.
+      return new View(cluster, find(cluster, local.getNodeId()).orElse(local));
     }
 
     static Optional<NodeStatus> find(ClusterStatus cluster, String id) {

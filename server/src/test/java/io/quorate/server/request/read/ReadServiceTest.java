@@ -66,7 +66,10 @@ class ReadServiceTest {
     replica = new EngineReplica(directory);
     readIndex = new LeaderReadIndex(group, transport, nanos::get);
     service =
-        new ReadService(new MemberReadSource(group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get), replica,
+        new ReadService(
+            new MemberReadSource(
+                group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get),
+            replica,
             "n1",
             new CursorLimits(64, Duration.ofMinutes(1)),
             corruptions::add,
@@ -537,7 +540,10 @@ class ReadServiceTest {
   void aNodeThatHasAppliedNothingServesLocalReads() throws Exception {
     try (EngineReplica fresh = new EngineReplica(directory.resolve("fresh"));
         ReadService freshService =
-            new ReadService(new MemberReadSource(group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get), fresh,
+            new ReadService(
+                new MemberReadSource(
+                    group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get),
+                fresh,
                 "n1",
                 new CursorLimits(64, Duration.ofMinutes(1)),
                 corruptions::add,

@@ -59,7 +59,14 @@ class ScanTest {
 
   private ReadService newService(FakeGroup node) {
     var transport = new FakePeerTransport();
-    return new ReadService(new MemberReadSource(node, transport, new LeaderReadIndex(node, transport, nanos::get), new LeaderChangeNotifier(node), nanos::get), replica,
+    return new ReadService(
+        new MemberReadSource(
+            node,
+            transport,
+            new LeaderReadIndex(node, transport, nanos::get),
+            new LeaderChangeNotifier(node),
+            nanos::get),
+        replica,
         "n1",
         LIMITS,
         _ -> {},

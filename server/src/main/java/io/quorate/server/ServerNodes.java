@@ -1,0 +1,28 @@
+package io.quorate.server;
+
+import io.quorate.server.api.KvApi;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.Node;
+import io.quorate.server.node.ServerNode;
+import io.quorate.server.node.mirror.MirrorNode;
+import java.io.IOException;
+import java.util.function.UnaryOperator;
+
+/** Creates the kind of node that a configuration describes. */
+public final class ServerNodes {
+  private ServerNodes() {}
+
+  /**
+   * Locks the data directory and creates a member or a mirror, without opening any port.
+   *
+   * @param kvDecorator a decorator for the API that serves client reads and writes
+   * @throws io.quorate.server.api.StartupException if the node cannot start with this configuration
+   *     or data directory
+   */
+  public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
+      throws IOException {
+    return config.mirror().isEnabled()
+        ? new MirrorNode(config, kvDecorator)
+        : new Node(config, kvDecorator);
+  }
+}

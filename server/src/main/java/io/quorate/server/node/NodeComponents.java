@@ -1,0 +1,101 @@
+package io.quorate.server.node;
+
+import io.quorate.server.api.AuthPolicySource;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.metrics.TlsMetrics;
+import io.quorate.server.security.AuditFile;
+import io.quorate.server.security.AuditLog;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.EnforcementLog;
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.storage.disk.DiskSpaceConfig;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.transport.grpc.GrpcServer;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.tls.TlsConfigException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the components that members and mirrors configure in the same way. */
+public final class NodeComponents {
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+  private NodeComponents() {}
+
+  /** Loads the TLS files, and throws {@link StartupException} if they are unusable. */
+  public static TransportSecurity loadCertificates(NodeConfig config) {
+    try {
+      return TransportSecurity.load(config);
+    } catch (TlsConfigException e) {
+      throw StartupException.misconfigured(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Opens the audit log, and starts to enforce the given access control policy. */
+  public static Authorizer authorizer(
+      NodeConfig config, AuthPolicySource policies, CloseableStack resources) throws IOException {
+    AuditLog audit = resources.add(new AuditFile(config.audit(), config.node().name())).log();
+    var authorizer =
+        new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
+    EnforcementLog.start(policies, config.auth().required());
+    resources.add(authorizer.startRevocationChecks(policies));
+    return authorizer;
+  }
+
+  /** Starts to monitor the free space of the data directory. The caller must close the monitor. */
+  public static DiskSpaceMonitor diskMonitor(NodeConfig config) throws IOException {
+    long free = config.disk().minFreeBytes();
+    return new DiskSpaceMonitor(
+        config.node().dataDir(),
+        new DiskSpaceConfig(
+            config.disk().ballastBytes(),
+            Math.max(4 * free, free + 1),
+            free,
+            Math.max(free / 2, 1 << 20),
+            Duration.ofMillis(200)),
+        (space, usable) -> LOG.warn("disk space is {}: {} bytes usable", space, usable));
+  }
+
+  public static GrpcServer grpcServer(
+      NodeConfig config,
+      GrpcErrorMapper errors,
+      Supplier<String> unavailableReason,
+      TransportSecurity security,
+      Authorizer authorizer) {
+    return new GrpcServer(
+        config.listen().host(),
+        config.listen().grpcPort(),
+        config.limits().messageBytes(),
+        errors,
+        unavailableReason,
+        security,
+        authorizer);
+  }
+
+  /** Opens the gRPC port, and starts to reload the TLS files when they change. */
+  public static void listen(
+      GrpcServer grpc, NodeConfig config, TransportSecurity security, CloseableStack resources) {
+    grpc.start();
+    if (security.mode().acceptsTls()) {
+      resources.add(
+          new PeriodicTask("quorate-tls-reload", config.tls().reloadInterval(), security::poll));
+    }
+    // Client requests have completed by the time this runs. Peer connections never close on their
+    // own, so a longer grace period would not help.
+    resources.add(() -> grpc.stop(Duration.ofMillis(100)));
+  }
+
+  /** Returns the certificate metrics in the Prometheus text format, or nothing without TLS. */
+  public static String tlsMetrics(String cluster, String node, TransportSecurity security) {
+    return security.mode().acceptsTls()
+        ? TlsMetrics.scrape(cluster, node, security.expiries(), security)
+        : "";
+  }
+}
