@@ -4,6 +4,7 @@ package io.quorate.session;
  * The status of a session, as returned by a read.
  *
  * @param client the name that the client supplied
+ * @param owner the user who opened the session, or an empty string if it has no owner
  * @param openedMs the cluster time at which the session was opened
  * @param remainingMs the time until the session expires if it stays idle, measured from the state
  *     machine's cluster time; 0 if it has expired
@@ -13,6 +14,7 @@ package io.quorate.session;
 public record SessionInfo(
     long sessionId,
     String client,
+    String owner,
     long openedMs,
     long remainingMs,
     long acknowledged,

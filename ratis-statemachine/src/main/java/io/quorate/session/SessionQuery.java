@@ -25,6 +25,7 @@ public final class SessionQuery {
         new SessionInfo(
             sessionId,
             session.header.client(),
+            session.header.owner(),
             session.header.openedMs(),
             session.header.expiresMs() - timeMs,
             session.acknowledged,

@@ -6,11 +6,12 @@ import picocli.CommandLine.Command;
 /** Groups the {@code quorate backup} subcommands. */
 @Command(
     name = "backup",
-    description = "Creates, verifies, restores and prunes backups.",
+    description = "Creates, verifies, restores and prunes backups, and searches the archived log.",
     subcommands = {
       BackupCreateCommand.class,
       BackupListCommand.class,
       BackupVerifyCommand.class,
+      BackupLogCommand.class,
       BackupRestoreCommand.class,
       BackupPruneCommand.class
     })

@@ -7,8 +7,12 @@ import io.quorate.json.Json;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
 import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.RestorableRange;
+import io.quorate.server.backup.RestorableRange.Kind;
+import io.quorate.server.backup.RestorePlanner;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,6 +22,7 @@ import picocli.CommandLine.Mixin;
     name = "list",
     description = {
       "Lists the backups in a repository, newest first, and checks that their files exist.",
+      "If there is a continuous archive, also lists its restorable ranges and gaps.",
       "A backup is abandoned if a restore or a forced promotion left it off the current timeline.",
       "Backups from before a key change have the state 'other key' and are not checked.",
       "Exits with 3 if any other backup cannot be restored."
@@ -28,9 +33,11 @@ final class BackupListCommand extends Subcommand {
 
   @Override
   public Integer call() throws IOException {
-    var all = repository.open(ProgressListener.NONE).list().reversed();
+    var backups = repository.open(ProgressListener.NONE);
+    var all = backups.list().reversed();
+    var ranges = RestorePlanner.of(backups).ranges();
     if (output().json()) {
-      output().document(all.stream().map(BackupListCommand::json).toList());
+      output().document(all.stream().map(each -> json(each, ranges)).toList());
     } else if (all.isEmpty()) {
       output().note("No backups found in " + repository + ".");
     } else {
@@ -38,6 +45,7 @@ final class BackupListCommand extends Subcommand {
           new Table("ID", "CREATED", "BY", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
       all.forEach(each -> addRow(table, each));
       output().text(table.toString());
+      if (!ranges.isEmpty()) output().text("\n" + rangeTable(ranges));
     }
     var healthy = all.stream().allMatch(each -> each.isRestorable() || each.formerKey());
     return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
@@ -66,6 +74,22 @@ final class BackupListCommand extends Subcommand {
         state);
   }
 
+  private static Table rangeTable(List<RestorableRange> ranges) {
+    var table = new Table("ARCHIVE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BASE BACKUP");
+    for (var range : ranges) {
+      table.row(
+          range.kind() == Kind.CURRENT
+              ? "restorable"
+              : range.kind().name().toLowerCase(Locale.ROOT),
+          range.fromMs() == 0 ? "-" : RestorableRange.formatTime(range.fromMs()),
+          range.toMs() == 0 ? "-" : RestorableRange.formatTime(range.toMs()),
+          range.fromIndex(),
+          range.toIndex(),
+          range.kind() == Kind.GAP ? "-" : range.backupId());
+    }
+    return table;
+  }
+
   private static String kind(BackupStore.Listed listed) {
     var entry = listed.entry();
     return (entry == null ? CatalogEntry.Kind.UNKNOWN : entry.kind())
@@ -73,7 +97,8 @@ final class BackupListCommand extends Subcommand {
         .toLowerCase(Locale.ROOT);
   }
 
-  private static Json.Fields json(BackupStore.Listed listed) {
+  private static Json.Fields json(BackupStore.Listed listed, List<RestorableRange> ranges) {
+    var own = ranges.stream().filter(range -> range.backupId().equals(listed.id())).toList();
     var backup = listed.backup();
     return (backup == null ? Json.fields().add("id", listed.id()) : BackupJson.of(backup))
         .add("kind", kind(listed))
@@ -81,6 +106,9 @@ final class BackupListCommand extends Subcommand {
         .add("abandoned", listed.abandoned())
         .add("complete", listed.isRestorable())
         .add("other_key", listed.formerKey())
-        .add("problem", listed.isRestorable() ? null : listed.problem());
+        .add("problem", listed.isRestorable() ? null : listed.problem())
+        .add(
+            "ranges", own.stream().filter(it -> it.kind() != Kind.GAP).map(BackupJson::of).toList())
+        .add("gaps", own.stream().filter(it -> it.kind() == Kind.GAP).map(BackupJson::of).toList());
   }
 }

@@ -49,7 +49,7 @@ public final class BackupProgressPrinter implements ProgressListener, AutoClosea
   }
 
   /** Erases the progress line so that the result can be printed in its place. */
-  void clear() {
+  public void clear() {
     line.close();
   }
 

@@ -3,10 +3,11 @@ package io.quorate.cli.backup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;
-import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.harness.text.DurationFormat;
+import io.quorate.server.backup.RestorableRange;
 import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.RestorePlan;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,18 +25,23 @@ import picocli.CommandLine.Option;
     name = "restore",
     description = {
       "Restores a backup into a new cluster, or into the running cluster with --in-place.",
+      "If the repository has a continuous archive, also replays it: to its end, or to the point"
+          + " that --at or --index selects.",
       "By default, restores into the empty data directory of one node. Start that node, then start"
           + " the other nodes with empty data directories; they join the new cluster and copy its"
           + " data.",
       "The original cluster is not affected. To restore into a local cluster, use `quorate up"
           + " --restore`.",
-      "With --in-place, rolls the running cluster back to one of its own backups. Every node must"
-          + " be able to access REPOSITORY at the same path or URL, and --timeout defaults to 10m."
+      "With --in-place, rolls the running cluster back to an earlier point of its own history."
+          + " Every node must be able to access REPOSITORY at the same path or URL, and --timeout"
+          + " defaults to 10m."
     },
     footer = {
       "",
       "Examples:",
       "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml",
+      "  quorate backup restore /mnt/backups --config /etc/quorate/node.yaml --at"
+          + " 2026-12-31T18:00Z",
       "  quorate backup restore /mnt/backups --in-place --dry-run   # show what would be lost"
     })
 final class BackupRestoreCommand extends Subcommand {
@@ -66,12 +72,13 @@ final class BackupRestoreCommand extends Subcommand {
 
   @Option(
       names = "--in-place",
-      description = "Rolls the running cluster back to the backup. Later writes are lost.")
+      description = "Rolls the running cluster back to the selected point. Later writes are lost.")
   private boolean inPlace;
 
   @Option(
       names = "--accept-loss",
-      description = "With --in-place, confirms that writes made after the backup will be lost.")
+      description =
+          "With --in-place, confirms that writes made after the selected point will be lost.")
   private boolean acceptLoss;
 
   @Option(
@@ -90,12 +97,11 @@ final class BackupRestoreCommand extends Subcommand {
     try (var client = connect();
         var progress = new BackupProgressPrinter(terminal())) {
       var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
-      var restore =
-          new InPlaceRestore(admin, repository.absoluteLocation(), progress, terminal(), output());
+      var restore = new InPlaceRestore(admin, repository, progress, terminal(), output());
       var backups = repository.open(progress);
-      var backup = restore.select(backups, selector);
-      if (plan) restore.plan(backups, backup);
-      else restore.run(backups, backup, acceptLoss);
+      var target = restore.select(backups, selector);
+      if (plan) restore.dryRun(backups, target);
+      else restore.run(backups, target, acceptLoss);
       return ExitCode.OK;
     }
   }
@@ -105,7 +111,7 @@ final class BackupRestoreCommand extends Subcommand {
       if (restore.recordNewCluster(groupId)) {
         output()
             .note(
-                "This backup is now the latest in %s, and later ones are marked abandoned. If this was only a test, create a backup of the original cluster to undo that, and use --detached next time."
+                "The restored point is now the latest in %s, and later backups and archived entries are marked abandoned. If this was only a test, create a backup of the original cluster to undo that, and use --detached next time."
                     .formatted(repository));
       }
     } catch (IOException e) {
@@ -130,8 +136,8 @@ final class BackupRestoreCommand extends Subcommand {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgressPrinter(terminal())) {
       var backups = repository.open(progress);
-      var backup = selector.select(backups, output());
-      var restore = new RestoreJob(backups, backup);
+      var target = selector.select(backups, output());
+      var restore = new RestoreJob(backups, target);
       if (plan) restore.dryRun(node);
       else {
         var groupId = restore.into(List.of(node));
@@ -144,24 +150,19 @@ final class BackupRestoreCommand extends Subcommand {
       if (output().json()) {
         output()
             .document(
-                BackupJson.of(backup)
+                BackupJson.of(target, restore)
                     .add("data_dir", directory.toString())
                     .add("restored", !plan)
                     .add("took_ms", elapsed.toMillis()));
         return ExitCode.OK;
       }
-      output()
-          .line(
-              "%s %s of %s at index %d: %s and %s, %s, digest %s."
-                  .formatted(
-                      plan ? "Would restore" : "Restored",
-                      backup.id(),
-                      backup.cluster(),
-                      backup.index(),
-                      PluralFormatter.of(backup.keys(), "key"),
-                      PluralFormatter.of(backup.documents(), "document"),
-                      BackupProgressPrinter.formatSize(backup.sizeBytes()),
-                      backup.digest()));
+      output().line((plan ? "Would restore " : "Restored ") + describe(target, restore) + ".");
+      if (target.latest() && target.chain().completeUntilMs() > 0) {
+        output()
+            .line(
+                "This includes every write that was acknowledged before %s."
+                    .formatted(RestorableRange.formatTime(target.chain().completeUntilMs())));
+      }
       output()
           .line(
               plan
@@ -171,6 +172,26 @@ final class BackupRestoreCommand extends Subcommand {
                       .formatted(directory, DurationFormat.of(elapsed), serverCommand()));
       return ExitCode.OK;
     }
+  }
+
+  private static String describe(RestorePlan target, RestoreJob restore) {
+    var backup = target.backup();
+    var digest = restore.contents().orElseThrow().digest();
+    return target.entries() == 0
+        ? "%s of %s at index %d: %s, %s, digest %s"
+            .formatted(
+                backup.id(),
+                backup.cluster(),
+                backup.index(),
+                RestoreText.contents(restore),
+                BackupProgressPrinter.formatSize(backup.sizeBytes()),
+                digest)
+        : "%s at %s: %s, digest %s"
+            .formatted(
+                backup.cluster(),
+                RestoreText.target(target),
+                RestoreText.contents(restore),
+                digest);
   }
 
   /** Returns the command that starts a node with the configuration that this restore used. */

@@ -1,9 +1,13 @@
 package io.quorate.cli.backup;
 
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
+import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.RestorePlanner;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -17,21 +21,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The command-line options that select a backup. The default is the latest backup on the current
- * timeline. As in PostgreSQL, a restore or a forced promotion starts a new timeline, and backups of
- * the discarded history are not selected by default.
+ * The command-line options that select the point to restore. The default is the latest one on the
+ * current timeline. As in PostgreSQL, a restore or a forced promotion starts a new timeline, and
+ * the discarded history is not selected by default. Without an archive, only backups can be
+ * selected.
  */
 public final class BackupSelector {
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "Selects the backup with this ID, even if it is abandoned.")
+      description =
+          "Selects the backup with this ID, even if it is abandoned. Archived entries are replayed"
+              + " on it only with --at or --index.")
   private @Nullable String id;
 
   @Option(
       names = "--index",
       paramLabel = "N",
-      description = "Selects the backup on the current timeline whose last log entry is N.")
+      description =
+          "Selects the state after log entry N on the current timeline. Without an archive, N must"
+              + " be the last entry of a backup.")
   private @Nullable Long index;
 
   @Option(
@@ -39,9 +48,9 @@ public final class BackupSelector {
       paramLabel = "TIME",
       converter = Time.class,
       description =
-          "Selects the latest backup on the current timeline that was created at or before TIME,"
-              + " such as 2026-12-31T18:00Z or 2026-12-31T19:00:00+01:00. Without a zone, TIME is"
-              + " local.")
+          "Selects the state at TIME, such as 2026-12-31T18:00Z or 2026-12-31T19:00:00+01:00."
+              + " Without a zone, TIME is local. Without an archive, selects the latest backup on"
+              + " the current timeline that was created at or before TIME.")
   private @Nullable Instant at;
 
   static final class Time implements ITypeConverter<Instant> {
@@ -50,10 +59,12 @@ public final class BackupSelector {
       try {
         var time =
             DateTimeFormatter.ISO_DATE_TIME.parseBest(text, Instant::from, LocalDateTime::from);
-        return time instanceof LocalDateTime local
-            ? local.atZone(ZoneId.systemDefault()).toInstant()
-            : Instant.from(time);
-      } catch (DateTimeParseException e) {
+        var instant =
+            time instanceof LocalDateTime local
+                ? local.atZone(ZoneId.systemDefault()).toInstant()
+                : Instant.from(time);
+        return Instant.ofEpochMilli(instant.toEpochMilli());
+      } catch (DateTimeParseException | ArithmeticException e) {
         throw new TypeConversionException(
             "'"
                 + text
@@ -63,44 +74,91 @@ public final class BackupSelector {
     }
   }
 
+  /** Returns whether none of the options was given. */
+  public boolean isDefault() {
+    return id == null && index == null && at == null;
+  }
+
   /**
-   * Selects a backup according to the options. The repository's own records determine which
+   * Plans the restore that the options select. The repository's own records determine which
    * timeline (branch of the cluster's history) is current.
    */
-  BackupManifest select(BackupStore backups, Output output) throws IOException {
+  public RestorePlan select(BackupStore backups, Output output) throws IOException {
+    if (id != null) return selectFromBackup(backups, output);
+    var planner = RestorePlanner.of(backups);
+    if (planner.hasArchive()) return select(planner, backups, output);
     noteTime(output);
-    if (id != null) return backups.newest(toString(), this::matches);
-    if (index != null || at != null) return backups.newestOnTimeline(toString(), this::matches);
-    return latest(backups, output);
-  }
-
-  /**
-   * Selects a backup that belongs to the history of a running cluster, as decided by {@code
-   * onTimeline}. The repository also records which timeline (branch of history) is current, but
-   * that record is ignored because it may be out of date.
-   */
-  BackupManifest select(BackupStore backups, Output output, Predicate<CatalogEntry> onTimeline)
-      throws IOException {
-    if (id != null) return select(backups, output);
-    noteTime(output);
-    return backups.newest(
-        (index == null && at == null ? "" : this + " on ") + "the timeline of this cluster",
-        backup -> matches(backup) && onTimeline.test(backup));
-  }
-
-  /**
-   * Returns the latest backup that has not been superseded by a restore or a forced promotion.
-   * Prints a note if newer backups were skipped because they belong to such a discarded history.
-   */
-  public static BackupManifest latest(BackupStore backups, Output output) throws IOException {
+    if (!isDefault()) return RestorePlan.of(backups.newestOnTimeline(toString(), this::matches));
     var backup = backups.newest();
+    noteSkippedBackups(backups, backup, output);
+    return RestorePlan.of(backup);
+  }
+
+  /**
+   * Plans a restore of a running cluster. Without an archive, {@code onTimeline} decides which
+   * backups belong to its history, because the repository's record of that may be out of date.
+   */
+  RestorePlan select(
+      BackupStore backups, Output output, String groupId, Predicate<CatalogEntry> onTimeline)
+      throws IOException {
+    if (id != null) return selectFromBackup(backups, output);
+    var planner = RestorePlanner.ofCluster(backups, groupId);
+    if (planner.hasArchive()) return select(planner, backups, output);
+    noteTime(output);
+    return RestorePlan.of(
+        backups.newest(
+            (isDefault() ? "" : this + " on ") + "the timeline of this cluster",
+            backup ->
+                matches(backup) && backup.groupId().equals(groupId) && onTimeline.test(backup)));
+  }
+
+  /** Returns whether the options may select a point that is not on the current timeline. */
+  boolean allowsAbandoned() {
+    return id != null || at != null;
+  }
+
+  private RestorePlan selectFromBackup(BackupStore backups, Output output) throws IOException {
+    var backup = backups.newest("--id " + id, entry -> entry.id().equals(id));
+    if (index == null && at == null) return RestorePlan.of(backup);
+    var planner = RestorePlanner.from(backups, backup);
+    return planner.hasArchive()
+        ? select(planner, backups, output)
+        : RestorePlan.of(backups.newest(toString(), this::matches));
+  }
+
+  private RestorePlan select(RestorePlanner planner, BackupStore backups, Output output)
+      throws IOException {
+    if (index != null && at != null) {
+      throw CommandFailure.of(ExitCode.USAGE, "USAGE", "--at cannot be combined with --index");
+    }
+    if (index != null) return planner.atIndex(index);
+    if (at != null) {
+      output.note("Looking for the state at " + at + ".");
+      var plan = planner.atTime(at);
+      if (!planner.isOnCurrentTimeline(plan)) {
+        output.note("That state is on a timeline that was abandoned later.");
+      }
+      return plan;
+    }
+    var plan = planner.latest();
+    noteSkippedBackups(backups, plan.backup(), output);
+    if (planner.hasEntriesAfter(plan)) {
+      output.note(
+          "Skipping newer archived entries that are not on the current timeline; see quorate backup"
+              + " list.");
+    }
+    return plan;
+  }
+
+  /** Prints a note if newer backups belong to a history that a restore or promotion discarded. */
+  private static void noteSkippedBackups(BackupStore backups, BackupManifest backup, Output output)
+      throws IOException {
     var skipped = backups.abandonedSince(backup);
     if (!skipped.isEmpty()) {
       output.note(
           "Skipping newer backups that are not on the current timeline: %s."
               .formatted(String.join(", ", skipped)));
     }
-    return backup;
   }
 
   private void noteTime(Output output) {

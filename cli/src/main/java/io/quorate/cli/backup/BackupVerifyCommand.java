@@ -2,9 +2,15 @@ package io.quorate.cli.backup;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.text.DurationFormat;
+import io.quorate.server.backup.RestorableRange;
+import io.quorate.server.backup.RestorableRange.Kind;
+import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.RestorePlanner;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -12,8 +18,10 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "verify",
     description = {
-      "Verifies that a backup can be restored.",
+      "Verifies that a backup and the continuous archive can be restored.",
       "Reads every file, opens the backup, and recomputes the digest of its records.",
+      "Replays the archive up to the selected point and compares the digests. Without options,"
+          + " also checks the checksums of all other segments and reports gaps.",
       "Exits with 3 and names the file if one is corrupt or missing."
     },
     footer = {"", "Example:", "  quorate backup verify /mnt/backups"})
@@ -27,23 +35,48 @@ final class BackupVerifyCommand extends Subcommand {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgressPrinter(terminal())) {
       var backups = repository.open(progress);
-      var backup = selector.select(backups, output());
-      backups.verify(backup);
+      var plan = selector.select(backups, output());
+      var job = new RestoreJob(backups, plan);
+      job.verify();
+      var segments = plan.segments().size();
+      List<RestorableRange> gaps = List.of();
+      if (selector.isDefault()) {
+        var planner = RestorePlanner.of(backups);
+        segments += planner.verifySegmentsOutside(plan);
+        gaps = planner.ranges().stream().filter(it -> it.kind() == Kind.GAP).toList();
+      }
       progress.clear();
       var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
       if (output().json()) {
-        output().document(BackupJson.of(backup).add("took_ms", elapsed.toMillis()));
-      } else {
+        output()
+            .document(
+                BackupJson.of(plan, job)
+                    .add("took_ms", elapsed.toMillis())
+                    .add("segments", segments)
+                    .add("gaps", gaps.stream().map(BackupJson::of).toList()));
+        return ExitCode.OK;
+      }
+      var backup = plan.backup();
+      output()
+          .line(
+              "Backup %s is intact: %s read in %s, digest %s at index %d."
+                  .formatted(
+                      backup.id(),
+                      BackupProgressPrinter.formatSize(backup.sizeBytes()),
+                      DurationFormat.of(elapsed),
+                      backup.digest(),
+                      backup.index()));
+      if (segments > 0) {
         output()
             .line(
-                "Backup %s is intact: %s read in %s, digest %s at index %d."
+                "%s intact, and the replay reached index %d (%s) with digest %s."
                     .formatted(
-                        backup.id(),
-                        BackupProgressPrinter.formatSize(backup.sizeBytes()),
-                        DurationFormat.of(elapsed),
-                        backup.digest(),
-                        backup.index()));
+                        PluralFormatter.of(segments, "archive segment", "is", "are"),
+                        plan.target().index(),
+                        RestorableRange.formatTime(plan.time().toEpochMilli()),
+                        job.contents().orElseThrow().digest()));
       }
+      gaps.forEach(gap -> output().line("The archive has a gap: " + gap + "."));
       return ExitCode.OK;
     }
   }

@@ -3,7 +3,6 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Terminal;
 import io.quorate.cli.output.Output;
-import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Admin;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -11,112 +10,136 @@ import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.harness.text.DurationFormat;
-import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.CatalogEntry;
+import io.quorate.server.backup.RestorableRange;
 import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.RestorePlanner;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Rolls a running cluster back to one of its own backups. */
+/** Rolls a running cluster back to one of its own backups, or to a point in its archive. */
 record InPlaceRestore(
     Admin admin,
-    String repository,
+    RepositoryOptions repository,
     BackupProgressPrinter progress,
     Terminal terminal,
     Output output) {
   /**
-   * Returns the backup selected by the command-line options. The default is the newest backup that
+   * Returns the restore selected by the command-line options. The default is the latest point that
    * is part of the running cluster's current history.
    */
-  BackupManifest select(BackupStore backups, BackupSelector selector) throws IOException {
+  RestorePlan select(BackupStore backups, BackupSelector selector) throws IOException {
     var groupId = admin.status().groupId();
-    var backup =
+    var plan =
         selector.select(
-            backups, output, entry -> entry.groupId().equals(groupId) && isInHistory(entry));
-    if (!backup.groupId().equals(groupId)) {
+            backups,
+            output,
+            groupId,
+            entry -> isInHistory(point(entry.id(), entry.term(), entry.index())));
+    if (!plan.backup().groupId().equals(groupId)) {
       throw CommandFailure.refused(
           "backup %s belongs to another cluster; restore it into new data directories"
-              .formatted(backup.id()));
+              .formatted(plan.backup().id()));
     }
-    return backup;
+    if (!selector.allowsAbandoned() && !isInHistory(point(plan))) {
+      throw CommandFailure.refused(
+          "the cluster has discarded index %d as %s has it, and has not archived its new timeline yet; retry later, or select the point with --at"
+              .formatted(plan.target().index(), repository));
+    }
+    return plan;
   }
 
-  private boolean isInHistory(CatalogEntry backup) {
+  private boolean isInHistory(RestorePoint point) {
     try {
-      var point = new RestorePoint(repository, backup.id(), backup.term(), backup.index());
-      return admin.planRestore(point) == backup.index();
+      return admin.planRestore(point) == point.index();
     } catch (UnsafeOperationException e) {
       return false;
     }
   }
 
-  private RestorePoint point(BackupManifest backup) {
-    return new RestorePoint(repository, backup.id(), backup.term(), backup.index());
+  private RestorePoint point(RestorePlan plan) {
+    return point(plan.backup().id(), plan.target().term(), plan.target().index());
   }
 
-  /** Verifies the backup and prints what a restore would do, without changing anything. */
-  void plan(BackupStore backups, BackupManifest backup) throws IOException {
-    var lost = describe(backup);
+  private RestorePoint point(String backupId, long term, long index) {
+    return new RestorePoint(repository.absoluteLocation(), backupId, term, index);
+  }
+
+  /** Verifies the restore and prints what it would do, without changing anything. */
+  void dryRun(BackupStore backups, RestorePlan plan) throws IOException {
+    var job = new RestoreJob(backups, plan);
     var startedAt = System.nanoTime();
-    backups.verify(backup);
+    job.verify();
+    var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
     progress.clear();
+    var lost = describe(plan, job);
     output.note(
-        "Each node first copies the backup, which takes about %s, while the cluster stays online. Reads and writes are then unavailable while the nodes switch over: a few seconds, or longer if many writes are rolled back."
-            .formatted(DurationFormat.of(Duration.ofNanos(System.nanoTime() - startedAt))));
-    report(backup, lost, false);
+        "Each node first copies the backup%s, which takes about %s, while the cluster stays online. Reads and writes are then unavailable while the nodes switch over: a few seconds, or longer if many writes are rolled back."
+            .formatted(
+                plan.entries() == 0 ? "" : " and replays the archive", DurationFormat.of(elapsed)));
+    report(plan, job, lost, false, Optional.empty());
   }
 
   /** Prints the effect of the restore and returns the number of log entries that would be lost. */
-  private long describe(BackupManifest backup) {
+  private long describe(RestorePlan plan, RestoreJob job) {
     var status = admin.status();
-    var retainedIndex = admin.planRestore(point(backup));
+    var retainedIndex = admin.planRestore(point(plan));
     var lost = Math.max(0, status.commitIndex() - retainedIndex);
+    var backup = plan.backup();
+    var target =
+        plan.entries() == 0
+            ? "backup %s from %s, at index %d: %s, %s"
+                .formatted(
+                    backup.id(),
+                    backup.time().truncatedTo(ChronoUnit.SECONDS),
+                    backup.index(),
+                    RestoreText.contents(job),
+                    BackupProgressPrinter.formatSize(backup.sizeBytes()))
+            : RestoreText.target(plan)
+                + (job.contents().isPresent() ? ": " + RestoreText.contents(job) : "");
     output.note(
-        "%s will be rolled back to backup %s from %s, at index %d: %s and %s, %s. %,d later log entries will be lost; the nodes save the rolled-back writes (see quorate rollback list)."
-            .formatted(
-                status.cluster(),
-                backup.id(),
-                backup.time().truncatedTo(ChronoUnit.SECONDS),
-                backup.index(),
-                PluralFormatter.of(backup.keys(), "key"),
-                PluralFormatter.of(backup.documents(), "document"),
-                BackupProgressPrinter.formatSize(backup.sizeBytes()),
-                lost));
-    if (retainedIndex < backup.index()) {
+        "%s will be rolled back to %s. %,d later log entries will be lost; the nodes save the rolled-back writes (see quorate rollback list)."
+            .formatted(status.cluster(), target, lost));
+    if (retainedIndex < plan.target().index()) {
       output.note(
-          "The cluster's history already diverged from this backup at index %d."
-              .formatted(retainedIndex));
+          "The cluster's history already diverged from this %s at index %d."
+              .formatted(plan.entries() == 0 ? "backup" : "timeline", retainedIndex));
     }
     return lost;
   }
 
-  void run(BackupStore backups, BackupManifest backup, boolean acceptLoss) {
-    var lost = describe(backup);
+  void run(BackupStore backups, RestorePlan plan, boolean acceptLoss) {
+    var job = new RestoreJob(backups, plan);
+    var lost = describe(plan, job);
     if (!acceptLoss) {
       throw CommandFailure.refused(
           "nothing was changed; to restore and lose the later writes, add --accept-loss");
     }
     try {
-      var restored = admin.restore(point(backup), this::showProgress);
+      var restored = admin.restore(point(plan), this::showProgress);
       progress.clear();
       output.note(restored.message() + ".");
+      Optional<RestorableRange> discarded = Optional.empty();
       try {
-        new RestoreJob(backups, backup).recordInPlace(restored.epoch());
+        job.recordInPlace(restored.epoch());
+        if (lost > 0) discarded = lastAbandoned(backups, plan);
       } catch (IOException e) {
-        BackupRestoreCommand.warnUnrecorded(terminal, repository, e);
+        BackupRestoreCommand.warnUnrecorded(terminal, repository.toString(), e);
       }
-      report(backup, lost, true);
+      report(plan, job, lost, true, discarded);
     } catch (QuorateException e) {
       progress.clear();
       var failure = CommandFailure.of(e);
       throw e.outcome() == Outcome.UNKNOWN
           ? failure.withContext(
               "",
-              "If quorate rollback list shows the writes made after the backup, the restore"
+              "If quorate rollback list shows the writes made after the restore point, the restore"
                   + " succeeded. In that case, create a backup now so that the repository follows"
                   + " the new timeline.")
           : failure;
@@ -144,13 +167,34 @@ record InPlaceRestore(
         });
   }
 
-  /**
-   * Prints the result of the restore as JSON. Prints nothing if the output format is {@code table},
-   * because the restore has then already been described in text.
-   */
-  private void report(BackupManifest backup, long lost, boolean restored) {
+  /** Returns the archived range that a restore has just abandoned, which can undo it. */
+  private static Optional<RestorableRange> lastAbandoned(BackupStore backups, RestorePlan plan)
+      throws IOException {
+    return RestorePlanner.ofCluster(backups, plan.backup().groupId()).ranges().stream()
+        .filter(range -> range.kind() == RestorableRange.Kind.ABANDONED)
+        .filter(range -> range.toMs() > plan.time().toEpochMilli())
+        .max(Comparator.comparingLong(RestorableRange::toMs));
+  }
+
+  /** Prints the result as JSON, or in text how to undo the restore that was already described. */
+  private void report(
+      RestorePlan plan,
+      RestoreJob job,
+      long lost,
+      boolean restored,
+      Optional<RestorableRange> discarded) {
+    var undoAt = discarded.map(range -> RestorableRange.formatTime(range.toMs()));
+    undoAt.ifPresent(
+        time ->
+            output.note(
+                "To undo this restore, run:%n  %s --in-place --at %s"
+                    .formatted(repository.restoreCommand(), time)));
     if (output.json()) {
-      output.document(BackupJson.of(backup).add("lost_entries", lost).add("restored", restored));
+      output.document(
+          BackupJson.of(plan, job)
+              .add("lost_entries", lost)
+              .add("restored", restored)
+              .add("undo_at", undoAt));
     }
   }
 }

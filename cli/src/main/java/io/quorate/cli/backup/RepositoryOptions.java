@@ -1,5 +1,6 @@
 package io.quorate.cli.backup;
 
+import io.quorate.harness.text.CliCommandName;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import java.io.IOException;
@@ -35,6 +36,12 @@ final class RepositoryOptions {
     return location.startsWith("s3://")
         ? location
         : Path.of(location).toAbsolutePath().normalize().toString();
+  }
+
+  /** Returns the start of a restore command for this repository, to show to the user. */
+  String restoreCommand() {
+    return "%s backup restore %s%s"
+        .formatted(CliCommandName.NAME, location, keyFile == null ? "" : " --key-file " + keyFile);
   }
 
   @Override

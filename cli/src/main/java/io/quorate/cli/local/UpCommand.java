@@ -4,6 +4,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.Subcommand;
 import io.quorate.cli.backup.BackupProgressPrinter;
 import io.quorate.cli.backup.BackupSelector;
+import io.quorate.cli.backup.RestoreText;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.ClusterLock;
@@ -25,6 +26,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements {@code quorate up}, which creates a local cluster or restarts its stopped nodes. */
@@ -137,8 +139,11 @@ public final class UpCommand extends Subcommand {
       names = "--restore",
       paramLabel = "REPOSITORY",
       description =
-          "Starts the new cluster from the latest backup on the repository's current timeline.")
+          "Starts the new cluster from a backup repository: from the latest point on its current"
+              + " timeline, or from the point that --at, --index or --id selects.")
   private @Nullable String restore;
+
+  @Mixin private BackupSelector selector = new BackupSelector();
 
   @Option(
       names = "--key-file",
@@ -150,6 +155,7 @@ public final class UpCommand extends Subcommand {
   public Integer call() throws Exception {
     if (mode != null && !MODES.contains(mode))
       throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
+    if (restore == null && !selector.isDefault()) throw usage(selector + " requires --restore");
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
     LocalCluster cluster;
@@ -226,17 +232,18 @@ public final class UpCommand extends Subcommand {
   private void restore(LocalCluster cluster, String repository) throws IOException {
     try (var progress = new BackupProgressPrinter(terminal())) {
       var backups = BackupStore.open(repository, keyFile, progress);
-      var backup = BackupSelector.latest(backups, output());
-      new RestoreJob(backups, backup)
-          .into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
+      var plan = selector.select(backups, output());
+      var job = new RestoreJob(backups, plan);
+      job.into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));
+      progress.clear();
       output()
           .note(
-              "Restored backup %s: %s and %s at index %d."
-                  .formatted(
-                      backup.id(),
-                      PluralFormatter.of(backup.keys(), "key"),
-                      PluralFormatter.of(backup.documents(), "document"),
-                      backup.index()));
+              plan.entries() == 0
+                  ? "Restored backup %s: %s at index %d."
+                      .formatted(
+                          plan.backup().id(), RestoreText.contents(job), plan.target().index())
+                  : "Restored %s: %s."
+                      .formatted(RestoreText.target(plan), RestoreText.contents(job)));
     }
   }
 

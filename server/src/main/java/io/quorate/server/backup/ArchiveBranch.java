@@ -81,7 +81,19 @@ record ArchiveBranch(CatalogEntry base, ArchiveChain chain) {
     }
     return reached.equals(TermIndex.NONE)
         ? Optional.empty()
-        : Optional.of(new Point(this, reached, chain.completeUntilMs() >= timeMs));
+        : Optional.of(new Point(this, reached, endMs(chain) >= timeMs));
+  }
+
+  /**
+   * Returns the latest time before which every acknowledged write is in a chain, or 0 if unknown. A
+   * write that was acknowledged before an entry was proposed precedes that entry in the log.
+   */
+  static long endMs(ArchiveChain chain) {
+    return chain.links().stream()
+        .filter(link -> link.lastIndex() == link.segment().last().index())
+        .mapToLong(link -> Math.max(link.segment().maxWallMs(), link.completeUntilMs()))
+        .max()
+        .orElse(0);
   }
 
   /** Returns the time of the last entry of a chain that has one, or 0 if none does. */

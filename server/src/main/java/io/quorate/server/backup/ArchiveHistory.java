@@ -207,7 +207,7 @@ final class ArchiveHistory {
   private static RestorableRange range(
       Kind kind, ArchiveBranch branch, long firstIndex, ArchiveChain chain) {
     long fromIndex = Math.max(firstIndex, chain.start().index());
-    long toMs = chain.completeUntilMs();
+    long toMs = ArchiveBranch.endMs(chain);
     long fromMs =
         fromIndex == chain.start().index()
             ? branch.startMs()

@@ -96,13 +96,30 @@ public final class RestorePlanner {
     throw notRestorable("index " + index, "");
   }
 
-  /** Plans a restore of the entries up to a position in a cluster's log, on any timeline. */
-  public RestorePlan atPosition(String cluster, TermIndex position) throws IOException {
-    Optional<ArchiveBranch> branch = history.branchWith(cluster, position);
-    if (branch.isEmpty()) {
-      throw notRestorable(position.toString(), "");
+  /**
+   * Plans a restore from a backup to a known position, on any timeline. Keeps only the names of the
+   * segments in between in memory, so that a node can run it.
+   */
+  public static RestorePlan atPosition(BackupStore store, BackupManifest backup, TermIndex target)
+      throws IOException {
+    var archive = new ArchiveStore(store);
+    var start = new TermIndex(backup.term(), backup.index());
+    List<SegmentInfo> segments = new ArrayList<>();
+    for (ArchiveStore.Directory directory : archive.directories(backup.groupId())) {
+      if (directory.start().compareTo(target) < 0) {
+        archive.list(directory).stream()
+            .filter(it -> it.last().compareTo(start) > 0 && it.previous().compareTo(target) < 0)
+            .filter(archive::canRead)
+            .forEach(segments::add);
+      }
     }
-    return plan(branch.get(), position.index(), false);
+    Optional<ArchiveChain> chain = ArchiveChain.between(start, target, segments);
+    if (chain.isEmpty()) {
+      throw RequestException.notFound(
+          "the archive in %s does not lead from backup %s to %s"
+              .formatted(store.repository(), backup.id(), target));
+    }
+    return plan(backup, chain.get(), false, archive);
   }
 
   /**
@@ -260,6 +277,12 @@ public final class RestorePlanner {
             branch.chain().upTo(index).links().stream()
                 .filter(link -> link.lastIndex() >= backup.index())
                 .toList());
+    return plan(backup, chain, latest, archive);
+  }
+
+  private static RestorePlan plan(
+      BackupManifest backup, ArchiveChain chain, boolean latest, ArchiveStore archive)
+      throws IOException {
     long wallMs = ArchiveBranch.lastWallMs(chain, archive);
     return new RestorePlan(
         backup, chain, wallMs == 0 ? backup.time() : Instant.ofEpochMilli(wallMs), latest);
@@ -290,7 +313,7 @@ public final class RestorePlanner {
                 store.repository(),
                 head.position().index(),
                 problem,
-                RestorableRange.describe(last, chain.completeUntilMs()),
+                RestorableRange.describe(last, ArchiveBranch.endMs(chain)),
                 last));
   }
 
@@ -301,7 +324,12 @@ public final class RestorePlanner {
     }
   }
 
-  RequestException notRestorable(String target, String advice) throws IOException {
+  private RequestException notRestorable(String target, String advice) throws IOException {
+    return notFound(target + " cannot be restored", advice);
+  }
+
+  /** Returns the error for a target outside the archive, which lists the restorable ranges. */
+  RequestException notFound(String problem, String advice) throws IOException {
     requireUsableBackup();
     String ranges =
         ranges().stream()
@@ -309,9 +337,9 @@ public final class RestorePlanner {
             .map(RestorableRange::toString)
             .collect(joining("; "));
     return RequestException.notFound(
-        "%s cannot be restored from %s. %s%s"
+        "%s from %s. %s%s"
             .formatted(
-                target,
+                problem,
                 store.repository(),
                 ranges.isEmpty()
                     ? "No archived entries follow a backup there; choose a backup with --id"

@@ -156,7 +156,7 @@ final class ResyncTask implements AutoCloseable {
     RestorePlan plan = RestorePlan.of(backup);
     var target = new TermIndex(request.getTargetTerm(), request.getTargetIndex());
     if (target.term() != 0 && !target.equals(plan.target())) {
-      plan = RestorePlanner.from(backups, backup).atPosition(groupId, target);
+      plan = RestorePlanner.atPosition(backups, backup, target);
     }
     new RestoreJob(backups, plan)
         .copyTo(directory.groupDirectory(groupId).restored(), config.disk().minFreeBytes());

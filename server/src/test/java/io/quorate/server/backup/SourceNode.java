@@ -101,6 +101,10 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
     digests.put(index, engine.digest().root());
   }
 
+  Engine engine() {
+    return engine;
+  }
+
   BackupJob.Source asSource() {
     return new BackupJob.Source("test", groupId, "n2", "n2:7400", engine.applied().index());
   }
