@@ -28,6 +28,9 @@ public final class LocalCluster {
   /** The node states that require operator intervention. */
   private static final List<String> TERMINAL_STATES = List.of("removed", "halted");
 
+  /** The names under which clients reach a local node. */
+  private static final List<String> HOSTS = List.of(LocalNode.HOST, "localhost");
+
   private static final Duration GRACE = Duration.ofSeconds(10);
 
   private final Map<String, String> environment;
@@ -230,8 +233,9 @@ public final class LocalCluster {
   public void createCertificates() throws IOException {
     if (!file.tls()) return;
     var hosts = new LinkedHashMap<String, List<String>>();
-    for (var node : file.allNodes()) hosts.put(node.name(), List.of(LocalNode.HOST, "localhost"));
+    for (var node : file.nodes()) hosts.put(node.name(), HOSTS);
     file.certificates().createMissing(file.name(), hosts);
+    for (var mirror : file.mirrors()) file.certificates().createMissingMirror(mirror.name(), HOSTS);
   }
 
   private void start(List<LocalNode> nodes) throws IOException {
