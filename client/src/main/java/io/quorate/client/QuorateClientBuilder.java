@@ -34,7 +34,7 @@ public final class QuorateClientBuilder {
   private Duration timeout = Duration.ofSeconds(5);
   private String clientName = "java";
   private Consistency consistency = Consistency.LINEARIZABLE;
-  private ReadPreference readPreference = ReadPreference.PRIMARY_PREFERRED;
+  private ReadPreference readPreference = ReadPreference.LOCAL;
   private WriteConcern writeConcern = WriteConcern.DEFAULT;
   private String region = "";
   private int maxInFlight = 10_000;
@@ -49,7 +49,8 @@ public final class QuorateClientBuilder {
 
   /**
    * Sets the seed endpoints through which the client finds the cluster. One reachable endpoint is
-   * enough.
+   * enough. If the endpoints name only mirrors, the client reads from them by default, and still
+   * sends writes to the leader.
    *
    * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
    * @return this builder
@@ -255,7 +256,7 @@ public final class QuorateClientBuilder {
   }
 
   /**
-   * Sets the default read preference, which is initially {@link ReadPreference#PRIMARY_PREFERRED}.
+   * Sets the default read preference, which is initially {@link ReadPreference#LOCAL}.
    *
    * @param newPreference the policy that selects the node for each read
    * @return this builder
@@ -277,9 +278,10 @@ public final class QuorateClientBuilder {
   }
 
   /**
-   * Sets the region in which this client runs. Reads that any secondary may serve go to nodes with
-   * the same {@code node.region}, as long as one of them is available. {@link
-   * ReadPreference#NEAREST} ignores the region and uses measured round-trip times.
+   * Sets the region in which this client runs. By default ({@link ReadPreference#LOCAL}), reads go
+   * to the members and mirrors with the same {@code node.region}, and to other regions only if none
+   * of them can serve the read. Reads from secondaries also prefer the region, while {@link
+   * ReadPreference#NEAREST} uses measured round-trip times.
    *
    * @param name the region, such as {@code us-east-1}; empty for none, which is the default
    * @return this builder

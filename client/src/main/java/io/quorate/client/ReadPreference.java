@@ -5,7 +5,10 @@ import java.util.Locale;
 
 /**
  * Selects the node that serves a read. The primary is the leader; every other node that serves
- * reads, including learners, is a secondary.
+ * reads, including learners and mirrors, is a secondary.
+ *
+ * <p>A client uses only the mirrors that are among its endpoints or in its {@linkplain
+ * QuorateClientBuilder#region region}.
  */
 public enum ReadPreference {
   /** Reads only from the leader. */
@@ -17,7 +20,16 @@ public enum ReadPreference {
   /** Distributes reads across the secondaries, and reads from the leader if none is available. */
   SECONDARY_PREFERRED,
   /** Reads from the node with the lowest measured round-trip time, which may be the leader. */
-  NEAREST;
+  NEAREST,
+  /**
+   * Reads from a node that is close to the client. This is the default.
+   *
+   * <p>The client prefers the members and mirrors in its {@linkplain QuorateClientBuilder#region
+   * region}, and among them the leader. If its endpoints name only mirrors, it prefers those
+   * mirrors. It reads as with {@link #PRIMARY_PREFERRED} if there is no such node, or if none of
+   * them can serve the read at the requested consistency level.
+   */
+  LOCAL;
 
   /**
    * Parses a read preference, ignoring case.

@@ -4,26 +4,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Describes the cluster's members and leader, as last reported to this client. Immutable.
+ * Describes the cluster's members, leader and mirrors, as last reported to this client. Immutable.
  *
  * @param term the latest known Raft term
  * @param leader the leader's gRPC address; empty if none is known
  * @param nodes the members of the cluster
+ * @param mirrors the known mirrors, which serve reads but are not members
  */
-public record Topology(long term, Optional<String> leader, List<Node> nodes) {
+public record Topology(long term, Optional<String> leader, List<Node> nodes, List<Node> mirrors) {
   /**
-   * Creates a topology, copying the list of nodes.
+   * Creates a topology, copying the lists.
    *
    * @param term the latest known Raft term
    * @param leader the leader's gRPC address
    * @param nodes the members of the cluster
+   * @param mirrors the known mirrors
    */
   public Topology {
     nodes = List.copyOf(nodes);
+    mirrors = List.copyOf(mirrors);
   }
 
   /**
-   * Describes one member of the cluster. Immutable.
+   * Describes one member of the cluster, or a mirror. Immutable.
    *
    * @param name the name of the node
    * @param address the gRPC address, {@code host:port}

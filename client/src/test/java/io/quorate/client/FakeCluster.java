@@ -87,6 +87,7 @@ final class FakeCluster implements AutoCloseable {
   final FakeGroup group = new FakeGroup();
   final FakeAuth auth = new FakeAuth();
   private final List<FakeNode> nodes = new ArrayList<>();
+  private final List<FakeNode> mirrors = new CopyOnWriteArrayList<>();
   private final List<FakeNode> removed = new CopyOnWriteArrayList<>();
   private final List<String> advertised = new CopyOnWriteArrayList<>();
   private final TreeMap<ByteString, KeyValue> keys =
@@ -130,6 +131,22 @@ final class FakeCluster implements AutoCloseable {
 
   FakeNode node(int number) {
     return nodes.get(number - 1);
+  }
+
+  /** Starts a mirror, which every node then announces to clients. */
+  FakeNode addMirror(String region) {
+    var mirror = new FakeNode(this, "m" + (mirrors.size() + 1), false, "127.0.0.1");
+    mirror.setReadSettings(region, 1);
+    mirrors.add(mirror);
+    nodes.forEach(FakeNode::pushTopology);
+    return mirror;
+  }
+
+  /** Stops a mirror, and stops announcing it. */
+  void removeMirror(FakeNode mirror) {
+    mirrors.remove(mirror);
+    mirror.close();
+    nodes.forEach(FakeNode::pushTopology);
   }
 
   List<String> endpoints() {
@@ -247,6 +264,7 @@ final class FakeCluster implements AutoCloseable {
               .setServing(!lagging.contains(node))
               .setId("id-" + node.name()));
     }
+    mirrors.forEach(mirror -> topology.addMirrors(mirror.describeAsMirror()));
     advertised.forEach(
         address ->
             topology.addNodes(TopologyNode.newBuilder().setName(address).setAddress(address)));
@@ -260,6 +278,10 @@ final class FakeCluster implements AutoCloseable {
   /** Returns the response that a healthy cluster would send. */
   Reply serve(FakeNode node, Request request) {
     var currentLeader = leader;
+    if (request.hasWrite() && mirrors.contains(node)) {
+      var error = Error.newBuilder().setCode(ErrorCode.NOT_LEADER).setMessage("this is a mirror");
+      return Reply.newBuilder().setError(error.setLeader(node.knownTopology().getLeader())).build();
+    }
     if (request.hasWrite() && (currentLeader == null || !currentLeader.isAlive())) {
       return Reply.newBuilder()
           .setError(
@@ -487,5 +509,6 @@ final class FakeCluster implements AutoCloseable {
   @Override
   public void close() {
     nodes.forEach(FakeNode::close);
+    mirrors.forEach(FakeNode::close);
   }
 }

@@ -25,6 +25,8 @@ import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.Topology;
+import io.quorate.proto.v1.TopologyNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -55,6 +57,7 @@ final class FakeNode {
   private volatile String region = "";
   private volatile int readWeight = 1;
   private volatile @Nullable Error rejection;
+  private volatile @Nullable Topology fixedTopology;
   private volatile int largestFrame;
   private volatile @Nullable SslContext tls;
   private final List<String> callers = new CopyOnWriteArrayList<>();
@@ -227,8 +230,29 @@ final class FakeNode {
     }
   }
 
+  /** Makes this node report the given topology from now on, like a mirror that is cut off. */
+  void fixTopology(Topology topology) {
+    fixedTopology = topology;
+  }
+
+  Topology knownTopology() {
+    var fixed = fixedTopology;
+    return fixed == null ? cluster.topology() : fixed;
+  }
+
+  TopologyNode describeAsMirror() {
+    return TopologyNode.newBuilder()
+        .setName(name)
+        .setId("id-" + name)
+        .setAddress(advertised())
+        .setRegion(region)
+        .setReadWeight(readWeight)
+        .setServing(readWeight > 0)
+        .build();
+  }
+
   private ServerFrame topology() {
-    var topology = cluster.topology().toBuilder().setSelf("id-" + name);
+    var topology = knownTopology().toBuilder().setSelf("id-" + name);
     var isLeader = topology.getLeader().equals(advertised());
     for (var node : topology.getNodesBuilderList()) {
       if (node.getName().equals(name)) {

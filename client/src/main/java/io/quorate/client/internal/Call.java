@@ -4,7 +4,9 @@ import io.quorate.client.OperationId;
 import io.quorate.proto.v1.Error;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,12 @@ final class Call {
 
   /** The node that received the last attempt. The next attempt prefers a different node. */
   @Nullable Endpoint lastNode;
+
+  /**
+   * The nodes that responded with an error or too slowly. A read with the LOCAL preference tries
+   * every other node before it returns to these.
+   */
+  final Set<Endpoint> failedNodes = new HashSet<>();
 
   /** The time of this call's next timeout or retry check, in nanoseconds after {@link #started}. */
   long dueAt;

@@ -72,7 +72,7 @@ final class CallDispatcher implements Connection.Events {
     this.loop = loop;
     this.token = token;
     timer = new SharedTimer(loop, this::checkDueCalls);
-    members = new EndpointManager(settings.endpoints(), settings.discover(), loop, channels, this);
+    members = new EndpointManager(settings.endpoints(), settings.discover(), settings.region(), loop, channels, this);
     router = new CallRouter(members, settings.region());
     sessions = new SessionManager(settings, this);
     lostWrites = new LostWriteCheck(this, token, channels.identity);
@@ -323,6 +323,7 @@ final class CallDispatcher implements Connection.Events {
     }
     attempt.overdueAtNanos = now + (attempt.overdueAtNanos - attempt.startNanos);
     call.hedges++;
+    call.failedNodes.add(node);
     var other = router.pick(call);
     var connection = other == null || other == node ? null : other.connection;
     if (connection != null && (unresponsive || retries.mayHedge(now))) {
@@ -403,9 +404,10 @@ final class CallDispatcher implements Connection.Events {
   private void onError(Call call, CallAttempt attempt, Error error, boolean replicated) {
     call.addHistory(attempt.connection.node() + ": " + ErrorMapper.text(error));
     call.lastError = error;
+    call.failedNodes.add(attempt.connection.node());
     call.uncertain |= call.isWrite() && ErrorMapper.outcome(error) == Outcome.UNKNOWN;
     if (!error.getLeader().isEmpty()) {
-      members.applyLeaderHint(error.getLeader());
+      members.applyLeaderHint(attempt.connection.node(), error.getLeader());
     }
     if (error.getCode() == ErrorCode.UNAUTHENTICATED
         && attempt.connection.mayHaveOlderCredentials(call.started)) {

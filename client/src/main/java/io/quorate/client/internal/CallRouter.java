@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the node for the next attempt of a call. Confined to the event loop. */
@@ -36,37 +37,90 @@ final class CallRouter {
       return members.connected(page.node());
     }
     if (call.request instanceof Request.Read read) {
-      return pick(read.preference(), call.lastNode);
+      return pickForRead(call, read.preference());
     }
-    if (call.request instanceof Request.Connection connection) {
-      return pick(connection.preference(), members.at(connection.except()));
-    }
-    // Any node accepts a write and forwards it to the leader.
-    return pick(ReadPreference.PRIMARY_PREFERRED, call.lastNode);
+    var last =
+        call.request instanceof Request.Connection connection
+            ? members.at(connection.except())
+            : call.lastNode;
+    // Any member accepts a write and forwards it to the leader. A mirror does not, but its response
+    // explains the failure if no member is reachable.
+    var node = primaryPreferred(members::candidates, last);
+    return node != null && node.mirror && shouldWaitFor(call, other -> other.member) ? null : node;
   }
 
-  private @Nullable Endpoint pick(ReadPreference preference, @Nullable Endpoint last) {
+  private @Nullable Endpoint pickForRead(Call call, ReadPreference preference) {
     var leader = members.leader();
-    if (preference == ReadPreference.PRIMARY_PREFERRED
-        && leader != null
-        && leader.isHealthy()
-        && leader != last) {
-      // Return the healthy leader at once, so that the common case does not build a candidate
-      // list.
-      return leader;
-    }
-    var candidates = members.candidates();
-    Predicate<Endpoint> primary = node -> node == leader;
+    var last = call.lastNode;
+    Predicate<Endpoint> secondary = node -> node != leader;
     return switch (preference) {
       case PRIMARY -> leader != null && leader.isUp() ? leader : null;
-      case PRIMARY_PREFERRED -> preferring(candidates, primary, last);
+      case PRIMARY_PREFERRED -> primaryPreferred(members::readCandidates, last);
       case SECONDARY ->
           roundRobin(
-              matching(candidates, primary.negate().and(node -> node.member || node.substitute)),
+              matching(
+                  members.readCandidates(),
+                  secondary.and(node -> node.member || node.substitute || node.mirror)),
               last);
-      case SECONDARY_PREFERRED -> preferring(candidates, primary.negate(), last);
-      case NEAREST -> nearest(candidates, last);
+      case SECONDARY_PREFERRED -> preferring(members.readCandidates(), secondary, last);
+      case NEAREST -> nearest(members.readCandidates(), last);
+      case LOCAL ->
+          region.isEmpty() && !members.any(node -> node.mirror)
+              ? primaryPreferred(members::readCandidates, last)
+              : local(call);
     };
+  }
+
+  private @Nullable Endpoint primaryPreferred(
+      Supplier<List<Endpoint>> candidates, @Nullable Endpoint last) {
+    var leader = members.leader();
+    // Return the healthy leader at once, so that the common case does not build a candidate list.
+    return leader != null && leader.isHealthy() && leader != last
+        ? leader
+        : roundRobin(candidates.get(), last);
+  }
+
+  /**
+   * Picks a node in the client's region, then a mirror that the client was configured with, then
+   * the leader, and then any other node. Skips the nodes that have already failed the call until
+   * all of them have.
+   */
+  private @Nullable Endpoint local(Call call) {
+    var candidates = members.readCandidates();
+    var untried = matching(candidates, node -> node.isHealthy() && !call.failedNodes.contains(node));
+    if (untried.isEmpty()) {
+      call.failedNodes.clear();
+      return roundRobin(candidates, call.lastNode);
+    }
+    var leader = members.leader();
+    var serving = matching(untried, node -> node.serving);
+    var inRegion = matching(serving, this::isInRegion);
+    // A member reports its region only once it is connected.
+    if (inRegion.isEmpty()
+        && !region.isEmpty()
+        && shouldWaitFor(call, node -> node.region.isEmpty() || isInRegion(node))) {
+      return null;
+    }
+    var preferred = matching(inRegion.isEmpty() ? serving : inRegion, members::isPreferredMirror);
+    if (!preferred.isEmpty()) {
+      return byWeight(preferred);
+    }
+    var nearby = inRegion.isEmpty() ? untried : inRegion;
+    return leader != null && nearby.contains(leader) ? leader : roundRobin(nearby, null);
+  }
+
+  /**
+   * Returns whether the call should wait briefly for a better node to which the client is still
+   * opening its first connection. Otherwise, the first calls of a client, such as the only call of
+   * a command, would go to whichever node happened to connect first.
+   */
+  private boolean shouldWaitFor(Call call, Predicate<Endpoint> better) {
+    return call.elapsed() < call.deadline() / 3
+        && members.any(node -> node.isFirstConnectPending() && better.test(node));
+  }
+
+  private boolean isInRegion(Endpoint node) {
+    return !region.isEmpty() && node.region.equals(region);
   }
 
   private @Nullable Endpoint preferring(
@@ -89,7 +143,7 @@ final class CallRouter {
       best = matching(candidates, node -> node != last);
     }
     var eligible = best.isEmpty() ? candidates : best;
-    var sameRegion = matching(eligible, node -> !region.isEmpty() && node.region.equals(region));
+    var sameRegion = matching(eligible, this::isInRegion);
     return byWeight(sameRegion.isEmpty() ? eligible : sameRegion);
   }
 

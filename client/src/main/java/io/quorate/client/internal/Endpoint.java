@@ -3,13 +3,18 @@ package io.quorate.client.internal;
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The client's view of one node: its address, connection and health. Confined to the event loop.
  */
 final class Endpoint {
+  /** Bounds the wait for a first connection, because a DNS lookup has no timeout of its own. */
+  private static final long MAX_FIRST_CONNECT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private final String address;
+  private final long createdNanos = System.nanoTime();
 
   /** The round-trip time of reads and writes, used to decide when a response is overdue. */
   final RoundTripEstimator roundTrip = new RoundTripEstimator();
@@ -42,6 +47,9 @@ final class Endpoint {
    * connection to the address that the member advertises.
    */
   boolean substitute;
+
+  /** Whether the node is a mirror, which serves reads but is never a member or the leader. */
+  boolean mirror;
 
   /** The current connection, or null while waiting for the next connection attempt. */
   @Nullable Connection connection;
@@ -131,6 +139,11 @@ final class Endpoint {
 
   boolean isUp() {
     return connection != null && connection.isUp();
+  }
+
+  /** Returns whether the first attempt to connect has neither succeeded nor failed yet. */
+  boolean isFirstConnectPending() {
+    return !isUp() && downReason.isEmpty() && System.nanoTime() - createdNanos < MAX_FIRST_CONNECT_NANOS;
   }
 
   boolean isHealthy() {

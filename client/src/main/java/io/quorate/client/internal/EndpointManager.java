@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * addresses until it has a topology, and whenever no member is reachable. Nodes are identified by
  * the ID that they report, because a seed address may be reachable from the client when the
  * member's advertised address is not.
+ *
+ * It also stays connected to the mirrors that MirrorTracker selects. A mirror only repeats what it
+ * last heard about the members, so its topology is used only if it adds to the client's knowledge.
  *
  * A broken connection is reopened almost immediately if it had been healthy, and then with a
  * backoff of up to one second. An unresponsive node is ejected: its connection is closed so that
@@ -37,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 final class EndpointManager {
   private static final Logger log = LoggerFactory.getLogger(EndpointManager.class);
-  private static final Topology NONE = new Topology(0, Optional.empty(), List.of());
+  private static final Topology NONE = new Topology(0, Optional.empty(), List.of(), List.of());
 
   private static final long INITIAL_CONNECT_TIMEOUT_MS = 1_000;
 
@@ -76,6 +80,7 @@ final class EndpointManager {
   private final Backoff redundantAddressBackoff = new Backoff(1_000, 60_000);
   private volatile Topology topology = NONE;
   private final TopologyMerger rotation = new TopologyMerger();
+  private final MirrorTracker mirrors;
   private String leaderId = "";
   private long latestEpoch;
   private boolean started;
@@ -89,16 +94,18 @@ final class EndpointManager {
 
   /**
    * Creates an endpoint manager. If {@code discover} is false, the client connects only to the
-   * configured seed addresses, and not to the other cluster members.
+   * configured seed addresses, and not to the other members or the mirrors in its region.
    */
   EndpointManager(
       Collection<String> seeds,
       boolean discover,
+      String region,
       ClientEventLoop loop,
       ChannelFactory channels,
       Connection.Events events) {
     this.seeds = new LinkedHashSet<>(seeds);
     this.discover = discover;
+    mirrors = new MirrorTracker(nodes, this.seeds, discover ? region : "");
     this.loop = loop;
     this.channels = channels;
     this.events = events;
@@ -123,13 +130,36 @@ final class EndpointManager {
     }
   }
 
-  /** Returns the connected members, or the connected seeds if no member is connected. */
+  /** Returns the connected members, or all connected nodes if no member is connected. */
   List<Endpoint> candidates() {
     var members =
         nodes.values().stream()
             .filter(node -> (node.member || node.substitute) && node.isUp())
             .toList();
     return members.isEmpty() ? nodes.values().stream().filter(Endpoint::isUp).toList() : members;
+  }
+
+  /** Returns the {@link #candidates} and the connected mirrors. */
+  List<Endpoint> readCandidates() {
+    var members = candidates();
+    return nodes.values().stream()
+        .filter(node -> (node.mirror && node.isUp()) || members.contains(node))
+        .toList();
+  }
+
+  /** Returns whether any endpoint, connected or not, satisfies the condition. */
+  boolean any(Predicate<Endpoint> condition) {
+    for (var node : nodes.values()) {
+      if (condition.test(node)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the node is a mirror in a list of seed addresses that has no member. */
+  boolean isPreferredMirror(Endpoint node) {
+    return node.mirror && mirrors.isPreferredSeed(node);
   }
 
   @Nullable Endpoint at(String address) {
@@ -157,6 +187,10 @@ final class EndpointManager {
       return null;
     }
     var leader = nodes.get(address);
+    if (leader != null && leader.mirror) {
+      // The topology is outdated, and a mirror has taken over the address of a former leader.
+      return null;
+    }
     if ((leader != null && leader.isUp()) || leaderId.isEmpty()) {
       return leader;
     }
@@ -346,29 +380,27 @@ final class EndpointManager {
    * @return whether the topology names a new leader, or the same leader in a different term
    */
   boolean update(Connection from, io.quorate.proto.v1.Topology pushed) {
-    from.node().id = pushed.getSelf();
+    var sender = from.node();
+    sender.id = pushed.getSelf();
+    sender.mirror = MirrorTracker.isFromMirror(pushed);
+    sender.member = !sender.mirror && (sender.member || !discover);
     if (from.epoch() > latestEpoch) {
       latestEpoch = from.epoch();
       var unused = loop.schedule(() -> closeOlderEpochs(latestEpoch), EPOCH_GRACE_NANOS);
     }
     var current = topology;
-    var leader = leader();
-    var older = Long.compareUnsigned(pushed.getTerm(), current.term()) < 0;
-    if (older && leader != null && leader.isUp()) {
+    var accepted = sender.mirror ? addsKnowledge(pushed) : !isOutdated(sender, pushed);
+    mirrors.update(sender, pushed).forEach(this::connect);
+    topology = new Topology(current.term(), current.leader(), current.nodes(), mirrors.known());
+    if (!accepted) {
+      dropUnusedEndpoints();
       return false;
     }
-    // A follower that has lost contact with the leader reports that the current term has no
-    // leader, although the leader may be healthy. Forget the known leader only if the leader
-    // itself sends such a report.
-    if (pushed.getTerm() == current.term()
-        && pushed.getLeader().isEmpty()
-        && leader != null
-        && leader.isUp()
-        && from.node() != leader) {
-      return false;
-    }
-    setTopology(ProtoDecoder.topology(rotation.merge(pushed)));
-    log.debug("topology from {}: {}", from.node(), topology);
+    setTopology(
+        pushed.getTerm(),
+        ProtoDecoder.nonEmpty(pushed.getLeader()),
+        rotation.merge(pushed).getNodesList().stream().map(ProtoDecoder::node).toList());
+    log.debug("topology from {}: {}", sender, topology);
     if (pushed.getNodesCount() > 0) {
       applyMembers(topology.nodes());
     }
@@ -376,18 +408,42 @@ final class EndpointManager {
         && (topology.term() != current.term() || !topology.leader().equals(current.leader()));
   }
 
-  /** Updates the known leader from the address that a node included in an error response. */
-  void applyLeaderHint(String address) {
-    if (topology.nodes().stream().anyMatch(node -> node.address().equals(address))) {
-      setTopology(new Topology(topology.term(), Optional.of(address), topology.nodes()));
+  /** Returns whether the topology from a member must be ignored in favor of the known leader. */
+  private boolean isOutdated(Endpoint sender, io.quorate.proto.v1.Topology pushed) {
+    var leader = leader();
+    if (leader == null || !leader.isUp()) {
+      return false;
+    }
+    // A follower that has lost contact with the leader reports that the current term has no
+    // leader, although the leader may be healthy. Forget the known leader only if the leader
+    // itself sends such a report.
+    var order = Long.compareUnsigned(pushed.getTerm(), topology.term());
+    return order < 0 || (order == 0 && pushed.getLeader().isEmpty() && sender != leader);
+  }
+
+  /** Returns whether the topology from a mirror is newer than what the client knows. */
+  private boolean addsKnowledge(io.quorate.proto.v1.Topology pushed) {
+    var order = Long.compareUnsigned(pushed.getTerm(), topology.term());
+    var needsLeader = topology.leader().isEmpty() && !any(node -> node.member && node.isUp());
+    return pushed.getNodesCount() > 0 && (order > 0 || (order == 0 && needsLeader));
+  }
+
+  /**
+   * Updates the known leader from the address that a node included in an error response. A mirror's
+   * hint has no term and may be old, so it never replaces a known leader.
+   */
+  void applyLeaderHint(Endpoint sender, String address) {
+    if ((!sender.mirror || topology.leader().isEmpty())
+        && topology.nodes().stream().anyMatch(node -> node.address().equals(address))) {
+      setTopology(topology.term(), Optional.of(address), topology.nodes());
     }
   }
 
-  private void setTopology(Topology updated) {
-    topology = updated;
+  private void setTopology(long term, Optional<String> leader, List<Topology.Node> members) {
+    topology = new Topology(term, leader, members, topology.mirrors());
     leaderId =
-        updated.nodes().stream()
-            .filter(node -> updated.leader().filter(node.address()::equals).isPresent())
+        members.stream()
+            .filter(node -> leader.filter(node.address()::equals).isPresent())
             .map(Topology.Node::id)
             .findFirst()
             .orElse("");
@@ -396,14 +452,15 @@ final class EndpointManager {
   private void applyMembers(List<Topology.Node> members) {
     if (discover) {
       nodes.values().forEach(node -> node.member = false);
-      members.forEach(
-          candidate -> nodes.computeIfAbsent(candidate.address(), Endpoint::new).member = true);
+      members.forEach(member -> nodes.computeIfAbsent(member.address(), Endpoint::new));
     }
     for (var described : members) {
       var node = nodes.get(described.address());
-      if (node == null) {
+      if (node == null || (node.mirror && node.isUp())) {
         continue;
       }
+      node.member = true;
+      node.mirror = false;
       node.updateFrom(described);
       if (node.failures == 0) {
         connect(node);
@@ -430,7 +487,7 @@ final class EndpointManager {
   }
 
   /**
-   * Removes the endpoints of former members, and seed addresses of nodes that are already reachable
+   * Removes the endpoints of former members and mirrors, and seed addresses of nodes that are already reachable
    * at their advertised address. Does nothing until the client is connected to at least one member.
    */
   private void dropUnusedEndpoints() {
@@ -439,7 +496,7 @@ final class EndpointManager {
     }
     for (var node : List.copyOf(nodes.values())) {
       var connection = node.connection;
-      if (node.member || node.substitute) {
+      if (node.member || node.substitute || mirrors.uses(node)) {
         continue;
       }
       if (connection != null && !connection.isIdle()) {

@@ -158,22 +158,15 @@ final class ProtoDecoder {
         lease.getKeys());
   }
 
-  static Topology topology(io.quorate.proto.v1.Topology topology) {
-    return new Topology(
-        topology.getTerm(),
-        nonEmpty(topology.getLeader()),
-        topology.getNodesList().stream()
-            .map(
-                node ->
-                    new Topology.Node(
-                        node.getName(),
-                        node.getAddress(),
-                        node.getVoter(),
-                        node.getServing(),
-                        node.getId(),
-                        nonEmpty(node.getRegion()),
-                        node.hasReadWeight() ? node.getReadWeight() : 1))
-            .toList());
+  static Topology.Node node(io.quorate.proto.v1.TopologyNode node) {
+    return new Topology.Node(
+        node.getName(),
+        node.getAddress(),
+        node.getVoter(),
+        node.getServing(),
+        node.getId(),
+        nonEmpty(node.getRegion()),
+        node.hasReadWeight() ? node.getReadWeight() : 1);
   }
 
   /** Converts a protobuf string in which the empty string means absent. */

@@ -15,7 +15,6 @@ import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
-import io.quorate.client.ReadPreference;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.WhoAmIRequest;
@@ -266,7 +265,7 @@ final class UnaryRpcClient {
 
   private Connection connect(CallScope scope, String except) {
     var remaining = Duration.ofNanos(Math.max(1, scope.deadline() - System.nanoTime()));
-    var request = new Request.Connection(ReadPreference.PRIMARY_PREFERRED, except);
+    var request = new Request.Connection(except);
     return context.block(remaining, 0, inner -> context.calls.submit(request, inner)).connection();
   }
 
