@@ -39,6 +39,7 @@ public abstract class ClientCommand extends Subcommand {
         && e.outcome() == Outcome.NOT_APPLIED
         && e.node().isEmpty()
         && client.topology().nodes().isEmpty()
+        && client.topology().mirrors().isEmpty()
         // Check that the error message names one of the configured endpoints. Some commands
         // contact a different node, whose address is a separate argument.
         && root().endpoints().stream().anyMatch(String.valueOf(e.getMessage())::contains);

@@ -48,6 +48,7 @@ import picocli.CommandLine.ScopeType;
 public final class QuorateCommand extends CommandGroup {
   private static final Path DEFAULT_DATA = Path.of(".quorate");
   private static final String ENDPOINTS_VARIABLE = "QUORATE_ENDPOINTS";
+  private static final String REGION_VARIABLE = "QUORATE_REGION";
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420";
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -81,6 +82,16 @@ public final class QuorateCommand extends CommandGroup {
           "Directory of the local cluster (default: .quorate in the working directory). Client"
               + " commands take their endpoints and certificates from it.")
   private @Nullable Path data;
+
+  @Option(
+      names = "--region",
+      scope = ScopeType.INHERIT,
+      paramLabel = "REGION",
+      description =
+          "Reads from members and mirrors with this node.region, if possible (default: $"
+              + REGION_VARIABLE
+              + ").")
+  private @Nullable String region;
 
   @Mixin private SecurityOptions security = new SecurityOptions();
 
@@ -218,7 +229,10 @@ public final class QuorateCommand extends CommandGroup {
     }
   }
 
-  /** Returns a builder with the endpoints, timeout, TLS options and credentials of this command. */
+  /**
+   * Returns a builder with the endpoints, region, timeout, TLS options and credentials of this
+   * command.
+   */
   public QuorateClientBuilder clientBuilder() {
     return clientBuilder(endpoints());
   }
@@ -229,6 +243,8 @@ public final class QuorateCommand extends CommandGroup {
    */
   public QuorateClientBuilder clientBuilder(List<String> addresses) {
     var builder = QuorateClient.builder().endpoints(addresses).timeout(timeout());
+    builder.region(
+        region != null ? region : terminal.environment().getOrDefault(REGION_VARIABLE, ""));
     var https =
         explicitEndpoints().equals(Optional.of(addresses))
             && endpointsText().orElse("").contains("https://");
@@ -243,6 +259,7 @@ public final class QuorateCommand extends CommandGroup {
     var options = new LinkedHashMap<String, List<String>>();
     if (endpoints != null) options.put("--endpoints", List.of(endpoints));
     if (data != null) options.put("--data", List.of(data.toString()));
+    if (region != null) options.put("--region", List.of(region));
     if (security.tls()) options.put("--tls", List.of());
     security.files().forEach((option, file) -> options.put(option, List.of(file.toString())));
     return options;

@@ -37,8 +37,8 @@ final class ServerCommand extends Subcommand {
       if (!option.equals("--endpoints")) {
         throw usage(
             option
-                + " does not apply to `server`; use settings such as tls.cert_path and"
-                + " node.data_dir");
+                + " does not apply to `server`; use settings such as tls.cert_path,"
+                + " node.region and node.data_dir");
       }
     }
     return io.quorate.server.Main.run(config, settings);

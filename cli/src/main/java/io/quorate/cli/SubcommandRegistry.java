@@ -97,6 +97,7 @@ final class SubcommandRegistry {
           "--endpoints",
           "--timeout",
           "--data",
+          "--region",
           "--cacert",
           "--tls-cert",
           "--tls-key",

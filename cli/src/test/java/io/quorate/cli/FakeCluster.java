@@ -100,8 +100,9 @@ public final class FakeCluster implements AutoCloseable {
     return "127.0.0.1:" + servers.get(i).getPort();
   }
 
-  Topology topology() {
-    var topology = Topology.newBuilder().setTerm(3).setLeader(address(0));
+  Topology topology(String self) {
+    var topology =
+        Topology.newBuilder().setTerm(3).setLeader(address(0)).setSelf(self.replace("n", "id-"));
     for (var i = 0; i < servers.size(); i++) {
       topology.addNodes(
           TopologyNode.newBuilder()
@@ -109,6 +110,7 @@ public final class FakeCluster implements AutoCloseable {
               .setAddress(address(i))
               .setVoter(true)
               .setServing(true)
+              .setRegion("region-" + (i + 1))
               .setId("id-" + (i + 1)));
     }
     return topology.build();

@@ -42,7 +42,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
 
   @Override
   public StreamObserver<ClientFrame> stream(StreamObserver<ServerFrame> replies) {
-    replies.onNext(ServerFrame.newBuilder().setTopology(cluster.topology()).build());
+    replies.onNext(ServerFrame.newBuilder().setTopology(cluster.topology(node)).build());
     return new StreamObserver<>() {
       @Override
       public void onNext(ClientFrame frame) {

@@ -22,8 +22,8 @@ final class BenchReadOptions {
       paramLabel = "PREFERENCE",
       description =
           "Node to read from: leader, follower, nearest, or any read preference of `kv get`"
-              + " (default: primary-preferred).")
-  private String from = ReadPreference.PRIMARY_PREFERRED.toString();
+              + " (default: local).")
+  private String from = ReadPreference.LOCAL.toString();
 
   /**
    * Returns the selected consistency level.

@@ -24,8 +24,8 @@ final class ReadOptions {
       converter = OptionConverters.Preference.class,
       paramLabel = "PREFERENCE",
       description =
-          "Read preference: primary, primary-preferred (default), secondary, secondary-preferred or"
-              + " nearest.")
+          "Read preference: local (default; see --region), primary, primary-preferred, secondary,"
+              + " secondary-preferred or nearest.")
   private @Nullable ReadPreference preference;
 
   @Option(

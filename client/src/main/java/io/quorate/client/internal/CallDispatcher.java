@@ -72,7 +72,9 @@ final class CallDispatcher implements Connection.Events {
     this.loop = loop;
     this.token = token;
     timer = new SharedTimer(loop, this::checkDueCalls);
-    members = new EndpointManager(settings.endpoints(), settings.discover(), settings.region(), loop, channels, this);
+    members =
+        new EndpointManager(
+            settings.endpoints(), settings.discover(), settings.region(), loop, channels, this);
     router = new CallRouter(members, settings.region());
     sessions = new SessionManager(settings, this);
     lostWrites = new LostWriteCheck(this, token, channels.identity);

@@ -87,7 +87,8 @@ final class CallRouter {
    */
   private @Nullable Endpoint local(Call call) {
     var candidates = members.readCandidates();
-    var untried = matching(candidates, node -> node.isHealthy() && !call.failedNodes.contains(node));
+    var untried =
+        matching(candidates, node -> node.isHealthy() && !call.failedNodes.contains(node));
     if (untried.isEmpty()) {
       call.failedNodes.clear();
       return roundRobin(candidates, call.lastNode);

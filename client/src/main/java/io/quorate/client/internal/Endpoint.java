@@ -143,7 +143,9 @@ final class Endpoint {
 
   /** Returns whether the first attempt to connect has neither succeeded nor failed yet. */
   boolean isFirstConnectPending() {
-    return !isUp() && downReason.isEmpty() && System.nanoTime() - createdNanos < MAX_FIRST_CONNECT_NANOS;
+    return !isUp()
+        && downReason.isEmpty()
+        && System.nanoTime() - createdNanos < MAX_FIRST_CONNECT_NANOS;
   }
 
   boolean isHealthy() {

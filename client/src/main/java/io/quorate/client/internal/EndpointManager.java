@@ -487,8 +487,9 @@ final class EndpointManager {
   }
 
   /**
-   * Removes the endpoints of former members and mirrors, and seed addresses of nodes that are already reachable
-   * at their advertised address. Does nothing until the client is connected to at least one member.
+   * Removes the endpoints of former members and mirrors, and seed addresses of nodes that are
+   * already reachable at their advertised address. Does nothing until the client is connected to at
+   * least one member.
    */
   private void dropUnusedEndpoints() {
     if (nodes.values().stream().noneMatch(node -> node.member && node.isUp())) {

@@ -69,7 +69,9 @@ final class MirrorTracker {
           }
         }
       }
-      withId(mirror.id()).stream().filter(node -> node.mirror).forEach(node -> node.updateFrom(mirror));
+      withId(mirror.id()).stream()
+          .filter(node -> node.mirror)
+          .forEach(node -> node.updateFrom(mirror));
     }
     return added;
   }

@@ -36,8 +36,8 @@ sealed interface Request {
   record Page(ReadRequest request, String node) implements Request {}
 
   /**
-   * Asks the dispatcher to pick a connection for a unary gRPC call, as it would for a write; nothing is sent to the server.
-   * The node at the address {@code except} is avoided if possible.
+   * Asks the dispatcher to pick a connection for a unary gRPC call, as it would for a write;
+   * nothing is sent to the server. The node at the address {@code except} is avoided if possible.
    */
   record Connection(String except) implements Request {}
 }

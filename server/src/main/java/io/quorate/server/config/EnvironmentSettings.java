@@ -19,6 +19,7 @@ final class EnvironmentSettings {
   static final Set<String> NOT_SETTINGS =
       Set.of(
           "QUORATE_ENDPOINTS",
+          "QUORATE_REGION",
           "QUORATE_JVM_OPTS",
           "QUORATE_CACERT",
           "QUORATE_CLIENT_CERT",

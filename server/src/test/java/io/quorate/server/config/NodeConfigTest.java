@@ -142,6 +142,7 @@ class NodeConfigTest {
     Map<String, String> environment =
         Map.of(
             "QUORATE_ENDPOINTS", "127.0.0.1:7400",
+            "QUORATE_REGION", "eu-west-1",
             "QUORATE_JVM_OPTS", "-Xmx1g",
             "QUORATE_SERVICE_HOST", "10.0.0.1",
             "QUORATE_PORT", "tcp://10.0.0.1:7400",

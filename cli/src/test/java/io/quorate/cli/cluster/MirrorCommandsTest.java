@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
+import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.proto.v1.MirrorStatus;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class MirrorStatusTest {
+class MirrorCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
 
   @AfterEach
@@ -76,6 +78,19 @@ class MirrorStatusTest {
     assertEquals(List.of("m2", "└─ m1"), tree(status.out()), status::toString);
     assertTrue(status.out().matches("(?s).* 40 +- +2m05s .*m2: n2 is down.*"), status::toString);
     assertEquals(ExitCode.OK, cluster.run("mirror", "list").code());
+  }
+
+  @Test
+  void readsPreferTheRegionOfTheOptionOrElseTheVariable() {
+    cluster.run("kv", "put", "a", "1");
+    var environment =
+        Map.of("QUORATE_ENDPOINTS", cluster.endpoints(), "QUORATE_REGION", "region-2");
+    var get = "kv get a -o json --timeout 20s";
+    var byVariable = CliResult.of(environment, new byte[0], get.split(" ", -1));
+    assertTrue(byVariable.out().contains("\"node\":\"n2\""), byVariable::toString);
+    var byOption =
+        CliResult.of(environment, new byte[0], ("--region region-3 " + get).split(" ", -1));
+    assertTrue(byOption.out().contains("\"node\":\"n3\""), byOption::toString);
   }
 
   @Test
