@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
@@ -22,7 +23,7 @@ public final class LogShipper implements AutoCloseable {
   public static final int MAX_STREAMS = 32;
 
   /** The form of the ID with which a mirror identifies itself. */
-  public static final Pattern NODE_ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
+  static final Pattern NODE_ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
 
   private final Upstream upstream;
   private final MirrorTracker tracker;
@@ -76,6 +77,22 @@ public final class LogShipper implements AutoCloseable {
     streams.add(stream);
     threads.newThread(stream::run).start();
     return stream;
+  }
+
+  /**
+   * Retains the entries after the snapshot that is about to be created for a mirror.
+   *
+   * @throws RequestException if the ID is invalid, or if this node cannot serve mirrors
+   */
+  public void beginFullSync(String nodeId) {
+    if (!NODE_ID.matcher(nodeId).matches()) {
+      throw RequestException.invalid("reader_id must be 1 to 64 letters, digits and hyphens");
+    }
+    Optional<String> refusal = upstream.refusal();
+    if (refusal.isPresent()) {
+      throw RequestException.unavailable(refusal.get());
+    }
+    tracker.onDownload(nodeId, upstream.state().applied().index());
   }
 
   /** Returns the number of log bytes that have been sent to mirrors. */

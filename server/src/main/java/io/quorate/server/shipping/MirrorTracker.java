@@ -86,7 +86,9 @@ public final class MirrorTracker {
       long now = nanoTime.getAsLong();
       for (MirrorStatus other : elsewhere) {
         Report own = reports.get(other.getNodeId());
-        if (own == null || !MirrorReports.isReachable(current(own, now))) {
+        // Several members may list a mirror as syncing, while it downloads from only one of them.
+        if (other.getState().equals(MirrorReports.FOLLOWING)
+            && (own == null || !MirrorReports.isReachable(current(own, now)))) {
           forget(other.getNodeId());
         }
       }

@@ -110,17 +110,7 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
     handle(
         reply,
         current -> {
-          if (!LogShipper.NODE_ID.matcher(request.getReaderId()).matches()) {
-            throw RequestException.invalid("reader_id must be 1 to 64 letters, digits and hyphens");
-          }
-          var refusal = current.upstream().refusal();
-          if (refusal.isPresent()) {
-            throw RequestException.unavailable(refusal.get());
-          }
-          // Creating the snapshot takes time, during which the entries after it must be retained.
-          current
-              .tracker()
-              .onDownload(request.getReaderId(), current.upstream().state().applied().index());
+          current.beginFullSync(request.getReaderId());
           endpoints.open(
               CheckpointOpenRequest.newBuilder()
                   .setGroupId(request.getGroupId())

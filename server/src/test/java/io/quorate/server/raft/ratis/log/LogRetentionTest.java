@@ -76,6 +76,16 @@ class LogRetentionTest {
   }
 
   @Test
+  void onlyTheSizeLimitOverridesAHold() {
+    assertEquals(
+        99, new LogRetention(10_000, 0, Duration.ZERO).purgeUpTo(LOG, 349, 349, 349, 198, NOW));
+    assertEquals(
+        199, new LogRetention(10_000, 0, Duration.ZERO).purgeUpTo(LOG, 349, 349, 349, 199, NOW));
+    assertEquals(
+        199, new LogRetention(2_500, 0, Duration.ZERO).purgeUpTo(LOG, 349, 349, 349, 50, NOW));
+  }
+
+  @Test
   void purgesWholeSegmentsBeyondTheOperationLimit() {
     LogRetention generous = new LogRetention(10_000, 10_000, Duration.ofDays(1));
     assertEquals(LogRetention.NOTHING, generous.purgeUpTo(LOG, 349, -1, 98, Long.MAX_VALUE, NOW));

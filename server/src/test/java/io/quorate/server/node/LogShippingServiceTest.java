@@ -1,0 +1,334 @@
+package io.quorate.server.node;
+
+import static io.quorate.server.security.SecurityLog.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import io.quorate.command.Limits;
+import io.quorate.proto.internal.v1.CheckpointOpenRequest;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.TailProgress;
+import io.quorate.proto.internal.v1.TailReadIndexReply;
+import io.quorate.proto.internal.v1.TailReadIndexRequest;
+import io.quorate.proto.internal.v1.TailRequest;
+import io.quorate.proto.internal.v1.TailResponse;
+import io.quorate.proto.internal.v1.TailStart;
+import io.quorate.proto.v1.CheckpointCloseRequest;
+import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.TopologyNode;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.TlsMode;
+import io.quorate.server.security.TlsNodeFiles;
+import io.quorate.server.transport.rpc.Dialer;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the LogShipping service of real members, with the test in the role of a mirror. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class LogShippingServiceTest {
+  private record Member(Node node, ManagedChannel channel) {
+    LogShippingGrpc.LogShippingBlockingStub shipping() {
+      return LogShippingGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    ClusterStatus status() {
+      return shipping().status(StatusRequest.getDefaultInstance());
+    }
+  }
+
+  /** A stream to a member. Closing it cancels the call. */
+  private final class Tail implements AutoCloseable {
+    final BlockingClientCall<TailRequest, TailResponse> call;
+    final MirrorStatus mirror;
+
+    Tail(Member member, String name, long term, long index) throws Exception {
+      call =
+          LogShippingGrpc.newBlockingV2Stub(member.channel)
+              .withDeadlineAfter(60, TimeUnit.SECONDS)
+              .tail();
+      mirror =
+          MirrorStatus.newBuilder()
+              .setNodeId(name)
+              .setName(name)
+              .setAddress(name + ":7400")
+              .setState("following")
+              .setTerm(term)
+              .setAppliedIndex(index)
+              .build();
+      send(
+          TailRequest.newBuilder()
+              .setStart(
+                  TailStart.newBuilder()
+                      .setCluster(cluster.getCluster())
+                      .setGroupId(cluster.getGroupId())
+                      .setMirror(mirror)));
+    }
+
+    void send(TailRequest.Builder request) throws Exception {
+      assertTrue(call.write(request.build()));
+    }
+
+    TailResponse next(Predicate<TailResponse> matches) throws Exception {
+      while (true) {
+        TailResponse response = Objects.requireNonNull(call.read());
+        if (matches.test(response)) {
+          return response;
+        }
+        assertFalse(response.hasEnd(), response.getEnd().toString());
+      }
+    }
+
+    @Override
+    public void close() {
+      call.cancel("done", null);
+    }
+  }
+
+  private final CloseableStack resources = new CloseableStack();
+  private Member leader;
+  private Member follower;
+  private Member witness;
+  private ClusterStatus cluster;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    var ca = TlsNodeFiles.newCa();
+    var files = new ArrayList<TlsNodeFiles>();
+    var addresses = new ArrayList<String>();
+    for (String name : List.of("n1", "n2", "n3")) {
+      files.add(
+          new TlsNodeFiles(directory, name, ca)
+              .set("preset", "ci")
+              .set("membership.bootstrap_delay", "0s"));
+      addresses.add(name + "=" + files.getLast().address());
+    }
+    files.getLast().set("node.role", "witness");
+    var members = new ArrayList<Member>();
+    var starts = new ArrayList<Callable<Node>>();
+    for (TlsNodeFiles settings : files) {
+      Node node =
+          resources.add(
+              new Node(
+                  settings
+                      .set("members", String.join(",", addresses.subList(0, 2)))
+                      .config(TlsMode.DISABLED)));
+      ManagedChannel channel = Dialer.plaintext().dial(settings.address());
+      resources.add(channel::shutdownNow);
+      members.add(new Member(node, channel));
+      starts.add(
+          () -> {
+            node.start();
+            return node;
+          });
+    }
+    try (var starters = Executors.newCachedThreadPool()) {
+      for (var started : starters.invokeAll(starts)) {
+        started.get();
+      }
+    }
+    witness = members.removeLast();
+    await()
+        .until(
+            () ->
+                witness.node.status().getVoter()
+                    && members.stream().allMatch(it -> it.node.notReadyReason().isEmpty())
+                    && witness.status().getHealthy());
+    cluster = witness.status();
+    leader = members.remove(cluster.getLeader().equals("n1") ? 0 : 1);
+    follower = members.getFirst();
+  }
+
+  @AfterAll
+  void close() {
+    resources.close();
+  }
+
+  private OpenSnapshotRequest snapshotFor(String reader) {
+    return OpenSnapshotRequest.newBuilder()
+        .setGroupId(cluster.getGroupId())
+        .setReaderId(reader)
+        .build();
+  }
+
+  private static CheckpointCloseRequest release(CheckpointManifest manifest) {
+    return CheckpointCloseRequest.newBuilder().setCheckpointId(manifest.getCheckpointId()).build();
+  }
+
+  private static RequestException failure(Executable call) {
+    return GrpcErrorMapper.fromStatus(assertThrows(StatusRuntimeException.class, call));
+  }
+
+  /** Starts to follow a member at the position of a snapshot. */
+  private Tail follow(Member member, String name) throws Exception {
+    CheckpointManifest snapshot = member.shipping().checkpointOpen(snapshotFor(name));
+    var _ = member.shipping().checkpointClose(release(snapshot));
+    return new Tail(member, name, snapshot.getTerm(), snapshot.getIndex());
+  }
+
+  @Test
+  void aLinearizableReadIndexFollowsTheLargestPossibleWrite() throws Exception {
+    try (Tail tail = follow(follower, "reader")) {
+      tail.next(TailResponse::hasBatch);
+      var transaction = Transaction.newBuilder();
+      for (String key : List.of("a", "b")) {
+        transaction
+            .addThenBuilder()
+            .setPut(
+                Put.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFrom(new byte[Limits.TRANSACTION_BYTES / 2 - 256])));
+      }
+      var _ =
+          KvGrpc.newBlockingStub(leader.channel)
+              .write(
+                  WriteRequest.newBuilder()
+                      .setOperation(Operation.newBuilder().setTransaction(transaction))
+                      .setTimeoutMs(30_000)
+                      .build());
+      tail.send(
+          TailRequest.newBuilder()
+              .setReadIndex(
+                  TailReadIndexRequest.newBuilder()
+                      .setId(1)
+                      .setTimeoutMs(30_000)
+                      .setConsistency(Consistency.LINEARIZABLE)));
+
+      TailResponse write =
+          tail.next(it -> it.hasReadIndex() || it.getSerializedSize() > Limits.VALUE_BYTES);
+      assertTrue(write.hasBatch());
+      TailReadIndexReply reply = tail.next(TailResponse::hasReadIndex).getReadIndex();
+      assertFalse(reply.hasError(), reply.toString());
+      assertTrue(reply.getIndex() > write.getBatch().getPreviousIndex(), reply.toString());
+      assertTrue(follower.node.status().getMirrorBytesSent() > Limits.VALUE_BYTES);
+    }
+  }
+
+  @Test
+  void everyMemberLearnsOfAMirrorWhoseLossOnlyCausesAWarning() throws Exception {
+    try (Tail tail = follow(follower, "m1");
+        Tail observer = follow(leader, "observer")) {
+      var progress =
+          TailProgress.newBuilder()
+              .setMirror(tail.mirror)
+              .addDescendants(
+                  tail.mirror.toBuilder().setNodeId("m2").setName("m2").setAddress("m2:7400"));
+      List<String> known = List.of();
+      while (!known.containsAll(List.of("m1", "m2"))) {
+        tail.send(TailRequest.newBuilder().setProgress(progress));
+        observer.send(
+            TailRequest.newBuilder()
+                .setProgress(TailProgress.newBuilder().setMirror(observer.mirror)));
+        known =
+            observer.next(_ -> true).getUpstream().getTopology().getMirrorsList().stream()
+                .map(TopologyNode::getName)
+                .toList();
+      }
+      assertTrue(
+          leader.status().getMirrorsList().stream()
+              .anyMatch(
+                  it ->
+                      it.getName().equals("m1")
+                          && it.getUpstream().equals(follower.node.status().getId())));
+    }
+    await()
+        .until(
+            leader::status,
+            status ->
+                status.getHealthy()
+                    && status.getWarningsList().stream()
+                        .anyMatch(it -> it.startsWith("mirror m1 is unreachable")));
+  }
+
+  @Test
+  void mirrorsShareOneSnapshotSlotAndCannotDisturbOtherReaders() {
+    var shipping = leader.shipping();
+    var backups = SnapshotsGrpc.newBlockingStub(leader.channel);
+    CheckpointManifest first = shipping.checkpointOpen(snapshotFor("first"));
+    var busy = failure(() -> shipping.checkpointOpen(snapshotFor("second"))).error();
+    assertEquals(ErrorCode.OVERLOADED, busy.getCode());
+    assertTrue(busy.getRetryAfterMs() > 0);
+    assertEquals(ErrorCode.REFUSED, failure(() -> backups.close(release(first))).error().getCode());
+
+    var others = new ArrayList<>(List.of(backups.open(snapshotFor("job"))));
+    for (String member : List.of("a", "b")) {
+      others.add(
+          NodeGrpc.newBlockingStub(leader.channel)
+              .checkpointOpen(
+                  CheckpointOpenRequest.newBuilder()
+                      .setGroupId(cluster.getGroupId())
+                      .setNodeId(member)
+                      .build()));
+    }
+    for (CheckpointManifest other : others) {
+      assertEquals(
+          ErrorCode.REFUSED,
+          failure(() -> shipping.checkpointClose(release(other))).error().getCode());
+      assertEquals(ErrorCode.REFUSED, failure(() -> download(other)).error().getCode());
+    }
+
+    assertEquals(first.getFiles(0).getSizeBytes(), download(first));
+    var _ = shipping.checkpointClose(release(first));
+    var _ = shipping.checkpointClose(release(shipping.checkpointOpen(snapshotFor("second"))));
+  }
+
+  /** Downloads the first file of a snapshot from the leader, and returns its size. */
+  private long download(CheckpointManifest snapshot) {
+    var bytes = new AtomicLong();
+    leader
+        .shipping()
+        .checkpointRead(
+            CheckpointReadRequest.newBuilder()
+                .setCheckpointId(snapshot.getCheckpointId())
+                .setFile(snapshot.getFiles(0).getName())
+                .build())
+        .forEachRemaining(chunk -> bytes.addAndGet(chunk.getData().size()));
+    return bytes.get();
+  }
+
+  @Test
+  void aWitnessRefusesMirrors() throws Exception {
+    try (var tail = new Tail(witness, "refused", 1, 0)) {
+      assertTrue(tail.next(TailResponse::hasEnd).getEnd().getMessage().contains("is a witness"));
+    }
+    assertTrue(
+        failure(() -> witness.shipping().checkpointOpen(snapshotFor("refused")))
+            .error()
+            .getMessage()
+            .contains("is a witness"));
+  }
+}
