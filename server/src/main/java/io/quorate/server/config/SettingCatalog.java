@@ -366,15 +366,16 @@ final class SettingCatalog {
           512 * MIB,
           512 * MIB,
           32 * MIB,
-          "The maximum size of the log retained for offline or lagging nodes. A node that is"
-              + " further behind downloads a checkpoint.");
+          "The maximum size of the log retained for offline or lagging nodes, mirrors and the"
+              + " archive. A node that is further behind downloads a checkpoint.");
   static final Setting<Duration> LOG_RETENTION_TIME =
       constant(
           "raft.log_retention_time",
           duration(minutes(1), days(365)),
           hours(24),
           "The age after which retained log entries may be purged, even if the log is below"
-              + " raft.log_retention_bytes.");
+              + " raft.log_retention_bytes. Entries that a mirror or the archive still needs are"
+              + " kept.");
 
   // RocksDB storage settings.
 
