@@ -88,10 +88,11 @@ class MirrorReadsTest {
     europe.setReadSettings("eu", 0);
     var client = connectTo(europe.address());
     assertEquals(Set.of("m1"), servedBy(client.kv()));
-    assertTrue(europe.received().stream().noneMatch(Request::hasWrite));
     var impatient = client.kv().withTimeout(Duration.ofMillis(300));
     var failed = assertThrows(QuorateException.class, () -> impatient.put("a", "1"));
     assertEquals(Outcome.NOT_APPLIED, failed.outcome());
+    assertTrue(failed.attempts().toString().contains(cluster.node(1).address()), failed::toString);
+    assertTrue(europe.received().stream().noneMatch(Request::hasWrite));
     assertEquals("fake", client.admin().statusFromAllEndpoints().cluster());
   }
 

@@ -43,10 +43,15 @@ final class CallRouter {
         call.request instanceof Request.Connection connection
             ? members.at(connection.except())
             : call.lastNode;
-    // Any member accepts a write and forwards it to the leader. A mirror does not, but its response
-    // explains the failure if no member is reachable.
+    // Any member accepts a write and forwards it to the leader.
     var node = primaryPreferred(members::candidates, last);
-    return node != null && node.mirror && shouldWaitFor(call, other -> other.member) ? null : node;
+    if (node == null || !node.mirror) {
+      return node;
+    }
+    // No member is connected. A mirror can still report its status. It receives a write only if the
+    // client has no member to try, so that its refusal explains the failure.
+    Predicate<Endpoint> member = other -> other.member;
+    return (call.isWrite() ? members.any(member) : shouldWaitFor(call, member)) ? null : node;
   }
 
   private @Nullable Endpoint pickForRead(Call call, ReadPreference preference) {
