@@ -27,15 +27,19 @@ final class MirrorFormatter {
     return "%dh%02dm".formatted(age.toHours(), age.toMinutesPart());
   }
 
-  /** Returns a line for each problem and for each repository that a file-based replica serves. */
-  static String notes(List<MirrorStatus> mirrors) {
+  /**
+   * Returns a line for each problem and for each repository that a file-based replica serves.
+   *
+   * @param warnings the lines already printed, whose problems are not repeated
+   */
+  static String notes(List<MirrorStatus> mirrors, List<String> warnings) {
     var text = new StringBuilder();
     for (var mirror : mirrors) {
       mirror
           .repository()
           .ifPresent(
               path -> text.append(mirror.name() + " is a file-based replica of " + path + "\n"));
-      mirror.reason().ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
+      mirror.reason().filter(reason -> warnings.stream().noneMatch(line -> line.contains(reason))).ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
     }
     return text.toString();
   }

@@ -43,7 +43,7 @@ final class MirrorListCommand extends ClientCommand {
           MirrorFormatter.lag(mirror),
           MirrorFormatter.staleness(mirror));
     }
-    var notes = MirrorFormatter.notes(mirrors);
+    var notes = MirrorFormatter.notes(mirrors, List.of());
     return table + (notes.isEmpty() ? "" : "\n" + notes);
   }
 }

@@ -219,7 +219,7 @@ final class StatusTable {
     for (var node : status.nodes()) {
       node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));
     }
-    text.append(MirrorFormatter.notes(status.mirrors()));
+    text.append(MirrorFormatter.notes(status.mirrors(), status.health().warnings()));
     return text.isEmpty() ? "" : "\n" + text;
   }
 }
