@@ -272,13 +272,19 @@ final class FakeCluster implements AutoCloseable {
   }
 
   ClusterStatus status() {
-    return ClusterStatus.newBuilder().setCluster("fake").setTerm(term).setWritable(true).build();
+    var status = ClusterStatus.newBuilder().setCluster("fake").setTerm(term).setWritable(true);
+    nodes.forEach(node -> status.addNodesBuilder().setId(node.name()).setAddress(node.address()));
+    return status.build();
+  }
+
+  boolean isMirror(FakeNode node) {
+    return mirrors.contains(node);
   }
 
   /** Returns the response that a healthy cluster would send. */
   Reply serve(FakeNode node, Request request) {
     var currentLeader = leader;
-    if (request.hasWrite() && mirrors.contains(node)) {
+    if (request.hasWrite() && isMirror(node)) {
       var error = Error.newBuilder().setCode(ErrorCode.NOT_LEADER).setMessage("this is a mirror");
       return Reply.newBuilder().setError(error.setLeader(node.knownTopology().getLeader())).build();
     }

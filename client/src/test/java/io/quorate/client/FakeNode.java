@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -369,6 +370,10 @@ final class FakeNode {
 
     @Override
     public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> out) {
+      if (cluster.isMirror(FakeNode.this)) {
+        out.onError(FakeCluster.failure(Error.newBuilder().setCode(ErrorCode.REFUSED).build()));
+        return;
+      }
       out.onNext(PromotionReply.newBuilder().setTo(name).setDone(!request.getDryRun()).build());
       out.onCompleted();
     }
@@ -384,7 +389,11 @@ final class FakeNode {
     @Override
     public void localStatus(StatusRequest request, StreamObserver<NodeStatus> out) {
       if (!frozen) {
-        out.onNext(NodeStatus.newBuilder().setId(name).setAddress(address()).build());
+        var status = NodeStatus.newBuilder().setId(name).setAddress(address());
+        if (cluster.isMirror(FakeNode.this)) {
+          status.getMirrorBuilder().setName(name);
+        }
+        out.onNext(status.build());
         out.onCompleted();
       }
     }

@@ -121,6 +121,13 @@ class MirrorReadsTest {
   }
 
   @Test
+  void aPromotionRequestSkipsMirrors() {
+    var member = cluster.node(2).address();
+    assertEquals("n2", connectTo(europe.address(), member).admin().planRecovery().to());
+    assertEquals("n1", connectTo(europe.address()).admin().planRecovery().to());
+  }
+
+  @Test
   void theOutdatedTopologyOfAMirrorIsIgnored() {
     europe.fixTopology(cluster.topology());
     var client = connectTo(europe.address());

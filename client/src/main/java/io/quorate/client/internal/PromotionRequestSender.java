@@ -3,19 +3,25 @@ package io.quorate.client.internal;
 import io.grpc.MethodDescriptor;
 import io.quorate.client.Outcome;
 import io.quorate.client.PromotionResult;
+import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnavailableException;
 import io.quorate.client.UncommittedWrites;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Sends a request to promote a new primary to any reachable node. The request uses a dedicated
+ * Sends a request to promote a new primary to any reachable member. The request uses a dedicated
  * connection, because the client's regular connections are unreliable at this point. A member
  * without a leader does not serve them, and other members may close them during the promotion.
  */
@@ -29,6 +35,8 @@ record PromotionRequestSender(
    */
   private static final Duration INITIAL_CONNECT_TIMEOUT = Duration.ofMillis(500);
 
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+
   PromotionRequestSender(UnaryRpcClient unary, Duration timeout) {
     this(unary, timeout, ClusterGrpc.getPromoteReplicaMethod());
   }
@@ -36,20 +44,29 @@ record PromotionRequestSender(
   PromotionResult send(PromotionRequest.Builder request) {
     var deadline = System.nanoTime() + timeout.toNanos();
     var addresses = new ArrayList<>(unary.addresses());
+    var known = new HashSet<>(addresses);
     for (var connectTimeout = INITIAL_CONNECT_TIMEOUT;
         ;
         connectTimeout = connectTimeout.multipliedBy(4)) {
-      for (var iterator = addresses.iterator(); iterator.hasNext(); ) {
+      for (var address : List.copyOf(addresses)) {
         try {
-          return decode(
-              send(iterator.next(), request.build(), connectTimeout, remaining(deadline)));
+          return decode(send(address, request.build(), connectTimeout, remaining(deadline)));
+        } catch (UnsafeOperationException refusal) {
+          if (!isMirror(address, deadline)) {
+            throw refusal;
+          }
+          addresses.remove(address);
+          members(address, deadline).stream().filter(known::add).forEach(addresses::add);
+          if (addresses.isEmpty()) {
+            throw refusal;
+          }
         } catch (UnavailableException
             | UnauthenticatedException
             | QuorateTimeoutException failure) {
           if (!(failure instanceof QuorateTimeoutException)) {
             // Stop trying an unavailable node. A node that timed out stays in the list, because it
             // may only be slow.
-            iterator.remove();
+            addresses.remove(address);
           }
           if (failure.outcome() != Outcome.NOT_APPLIED
               || addresses.isEmpty()
@@ -58,6 +75,32 @@ record PromotionRequestSender(
           }
         }
       }
+    }
+  }
+
+  /** Returns whether a refusal came from a mirror, and so says nothing about the request. */
+  private boolean isMirror(String address, long deadline) {
+    return query(address, ClusterGrpc.getLocalStatusMethod(), deadline)
+        .filter(NodeStatus::hasMirror)
+        .isPresent();
+  }
+
+  /** Returns the addresses of the members, or none if the mirror cannot reach any of them. */
+  private List<String> members(String mirror, long deadline) {
+    return query(mirror, ClusterGrpc.getStatusMethod(), deadline).stream()
+        .flatMap(status -> status.getNodesList().stream())
+        .map(NodeStatus::getAddress)
+        .toList();
+  }
+
+  private <A> Optional<A> query(
+      String address, MethodDescriptor<StatusRequest, A> method, long deadline) {
+    var limit = Duration.ofNanos(Math.min(STATUS_TIMEOUT.toNanos(), remaining(deadline).toNanos()));
+    var request = StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(limit));
+    try {
+      return Optional.of(unary.queryNode(address, method, request.build(), limit));
+    } catch (QuorateException e) {
+      return Optional.empty();
     }
   }
 
