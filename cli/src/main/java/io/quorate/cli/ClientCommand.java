@@ -1,9 +1,12 @@
 package io.quorate.cli;
 
+import io.quorate.client.ClusterStatus;
 import io.quorate.client.ErrorCode;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import java.util.List;
 
 /**
  * Base class for commands that connect to the cluster. Opens a client, runs the command, and closes
@@ -28,6 +31,20 @@ public abstract class ClientCommand extends Subcommand {
         throw e;
       }
     }
+  }
+
+  /**
+   * Returns the members in a cluster status.
+   *
+   * @throws CommandFailure if the status is only the view of a mirror, which lists no members
+   */
+  protected static List<NodeStatus> members(ClusterStatus status) {
+    if (!status.nodes().isEmpty()) return status.nodes();
+    throw CommandFailure.of(
+        ExitCode.UNHEALTHY,
+        "UNAVAILABLE",
+        "no member of the cluster is reachable: "
+            + status.health().reason().orElse("unknown reason"));
   }
 
   /**

@@ -39,7 +39,10 @@ final class MirrorFormatter {
           .repository()
           .ifPresent(
               path -> text.append(mirror.name() + " is a file-based replica of " + path + "\n"));
-      mirror.reason().filter(reason -> warnings.stream().noneMatch(line -> line.contains(reason))).ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
+      mirror
+          .reason()
+          .filter(reason -> warnings.stream().noneMatch(line -> line.contains(reason)))
+          .ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
     }
     return text.toString();
   }

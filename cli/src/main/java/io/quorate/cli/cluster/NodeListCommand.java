@@ -20,7 +20,7 @@ final class NodeListCommand extends ClientCommand {
     var status = client.admin().status();
     var table = new Table("NODE", "ADDRESS", "ROLE", "VOTER", "REACHABLE");
     var json = new ArrayList<Json.Fields>();
-    for (var node : status.nodes()) {
+    for (var node : members(status)) {
       var role = NodeFormatter.role(status, node);
       table.row(
           node.name(),

@@ -68,7 +68,7 @@ final class KvVerifyCommand extends ClientCommand {
     var pairs = source.pairs(terminal());
     var nodes = new ArrayList<NodeKeyVerifier>();
     try {
-      for (var node : client.admin().status().nodes()) nodes.add(reader(node));
+      for (var node : members(client.admin().status())) nodes.add(reader(node));
       var startedAt = System.nanoTime();
       var keys = compare(pairs, nodes);
       report(keys, nodes, (System.nanoTime() - startedAt) / 1e9);

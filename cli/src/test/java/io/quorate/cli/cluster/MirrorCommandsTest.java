@@ -7,10 +7,14 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.proto.v1.MirrorStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class MirrorCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
@@ -78,6 +82,16 @@ class MirrorCommandsTest {
     assertEquals(List.of("m2", "└─ m1"), tree(status.out()), status::toString);
     assertTrue(status.out().matches("(?s).* 40 +- +2m05s .*m2: n2 is down.*"), status::toString);
     assertEquals(ExitCode.OK, cluster.run("mirror", "list").code());
+  }
+
+  @Test
+  void commandsOnAllMembersFailIfOnlyAMirrorResponds(@TempDir Path directory) throws IOException {
+    cluster.admin().hideMembers();
+    var pairs = Files.writeString(directory.resolve("pairs.tsv"), "a\t1\n").toString();
+    for (var ran : List.of(cluster.run("node", "list"), cluster.run("kv", "verify", pairs))) {
+      assertEquals(ExitCode.UNHEALTHY, ran.code(), ran::toString);
+      assertTrue(ran.err().contains("no member of the cluster is reachable"), ran::toString);
+    }
   }
 
   @Test
