@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import java.util.Set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
@@ -141,7 +142,12 @@ public final class Engine implements AutoCloseable {
    *     read
    */
   public static Engine open(Path stateDirectory, StoreOptions options) {
-    RocksStore store = new StateDirectory(stateDirectory).open(options);
+    return open(stateDirectory, options, Set.of());
+  }
+
+  /** Opens the state without deleting the given earlier generations, which are still being read. */
+  public static Engine open(Path stateDirectory, StoreOptions options, Set<Long> inUse) {
+    RocksStore store = new StateDirectory(stateDirectory).open(options, inUse);
     try {
       return new Engine(store, new KvCache(options.recordCacheBytes()));
     } catch (RuntimeException e) {
@@ -662,6 +668,17 @@ public final class Engine implements AutoCloseable {
    */
   public long operations() {
     return head.nextChange() - 1;
+  }
+
+  /**
+   * Returns the leader's wall clock for the last entry that changed data, in milliseconds since the
+   * Unix epoch, or 0 if the change log no longer has that entry.
+   */
+  public long lastChangeWallMs() {
+    try (StateView view = view()) {
+      var last = view.changes(Math.max(1, view.operations()), 1);
+      return last.isEmpty() ? 0 : last.getFirst().change().getWallMs();
+    }
   }
 
   /** Returns storage statistics. May block if the store is busy. */

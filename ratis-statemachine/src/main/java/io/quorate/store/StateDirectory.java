@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import java.util.Set;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,6 +34,14 @@ public final class StateDirectory {
    * database if there is none.
    */
   public RocksStore open(StoreOptions options) {
+    return open(options, Set.of());
+  }
+
+  /**
+   * Opens the current generation like {@link #open(StoreOptions)}, but keeps the given earlier
+   * generations, which are still being read. The caller deletes them with {@link #deleteGeneration}.
+   */
+  public RocksStore open(StoreOptions options, Set<Long> inUse) {
     try {
       DurableFiles.createDirectories(directory);
       String current = current();
@@ -43,7 +52,7 @@ public final class StateDirectory {
         throw new CorruptStateException(
             directory.resolve(CURRENT) + " refers to generation " + current + ", which is missing");
       }
-      activate(current);
+      activate(current, inUse);
       return RocksStore.open(directory.resolve(current), options);
     } catch (IOException e) {
       throw StorageErrors.of("opening the state in " + directory, e);
@@ -64,7 +73,7 @@ public final class StateDirectory {
       // Fsync only the directory. The database files are already durable, and opening them here
       // would release RocksDB's file lock.
       DurableFiles.sync(generationDirectory);
-      activate(generation);
+      activate(generation, Set.of());
       return store;
     } catch (IOException | RuntimeException e) {
       store.close();
@@ -72,15 +81,20 @@ public final class StateDirectory {
     }
   }
 
-  /** Makes the given generation (copy of the database) the current one, and deletes all others. */
-  private void activate(String generation) throws IOException {
+  /** Makes the given generation the current one, and deletes all others that are not in use. */
+  private void activate(String generation, Set<Long> inUse) throws IOException {
     DurableFiles.replace(
         directory.resolve(CURRENT), (generation + "\n").getBytes(StandardCharsets.UTF_8));
     for (String other : generations()) {
-      if (!other.equals(generation)) {
+      if (!other.equals(generation) && !inUse.contains(number(other))) {
         DurableFiles.deleteTree(directory.resolve(other));
       }
     }
+  }
+
+  /** Deletes a generation that has been replaced and closed. */
+  public void deleteGeneration(long generation) throws IOException {
+    DurableFiles.deleteTree(directory.resolve(PREFIX + generation));
   }
 
   private Path unfinished(String generation) {

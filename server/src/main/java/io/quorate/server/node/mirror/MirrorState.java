@@ -1,5 +1,6 @@
 package io.quorate.server.node.mirror;
 
+import java.util.Set;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
@@ -69,6 +70,7 @@ final class MirrorState implements AutoCloseable {
   private final DataDirectory dataDirectory;
   private final GroupDirectory directory;
   private final StateDirectory generations;
+  private final ReplacedEngines replaced;
   private final Path recordFile;
   private final DiskSpaceMonitor disk;
   private final AuthPolicyStore policies;
@@ -96,6 +98,7 @@ final class MirrorState implements AutoCloseable {
     this.dataDirectory = dataDirectory;
     this.directory = dataDirectory.mirrorDirectory();
     this.generations = new StateDirectory(directory.state());
+    this.replaced = resources.add(new ReplacedEngines(generations));
     this.recordFile = directory.root().resolve("mirror.json");
     this.disk = disk;
     DurableFiles.createDirectories(directory.root());
@@ -136,6 +139,16 @@ final class MirrorState implements AutoCloseable {
     resources.add(
         new StateFlusher(local, settings.flushBytes(), settings.flushInterval(), disk::spareBytes));
     resources.add(new PeriodicTask("quorate-mirror-record", SAVE_INTERVAL, this::saveConfirmation));
+  }
+
+  /** Lets the scans that are open during a {@link #replace} finish on the old data. */
+  void keepReplacedDataForScans() {
+    local.keepReplacedData();
+    resources.add(new PeriodicTask("quorate-replaced-data", Duration.ofSeconds(1), this::deleteReplaced));
+  }
+
+  private synchronized void deleteReplaced() throws IOException {
+    replaced.deleteUnused();
   }
 
   LocalState local() {
@@ -245,28 +258,31 @@ final class MirrorState implements AutoCloseable {
     update(stored -> stored.withGroupId(groupId));
     SearchIndexes.receive(checkpoint.directory(), directory.root());
     generations.install(checkpoint);
-    lastEntryMs = 0;
-    switchEngine(onSwitch);
+    switchEngine(onSwitch, local.keepsReplacedData());
   }
 
   /** Opens the data again at its last flushed position, which a full disk makes necessary. */
   void reopen() throws IOException {
-    switchEngine(() -> {});
+    switchEngine(() -> {}, false);
   }
 
-  private synchronized void switchEngine(Runnable onSwitch) throws IOException {
+  private synchronized void switchEngine(Runnable onSwitch, boolean keepOld) throws IOException {
     var done = new CompletableFuture<Void>();
     switching = done;
     try {
       local.onClosed();
       Engine old = engine;
-      if (old != null) {
+      if (old != null && keepOld) {
+        replaced.add(old);
+      } else if (old != null) {
         old.close();
       }
       onSwitch.run();
       checkpoints = newCheckpointOrigin();
-      Engine opened = Engine.open(directory.state(), StateMachineRecovery.options(config));
+      Set<Long> inUse = replaced.generations();
+      Engine opened = Engine.open(directory.state(), StateMachineRecovery.options(config), inUse);
       engine = opened;
+      lastEntryMs = opened.lastChangeWallMs();
       unusableReason = generations.unusableReason().orElse(null);
       if (unusableReason == null) {
         local.onOpened(opened);

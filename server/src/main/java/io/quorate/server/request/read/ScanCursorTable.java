@@ -94,7 +94,7 @@ final class ScanCursorTable implements AutoCloseable {
     if (!token.node().equals(self)) {
       throw expired("the scan is pinned on another node");
     }
-    if (token.generation() != state.generation()) {
+    if (!state.isReadable(token.generation())) {
       throw expired("this node's state was replaced after the scan started");
     }
     sweep();
@@ -245,7 +245,7 @@ final class ScanCursorTable implements AutoCloseable {
       long idleNanos = limits.idleTimeout().toNanos();
       return nanoTime.getAsLong() - lastUsed
               >= (finished ? Math.min(idleNanos, FINISHED_IDLE_TIMEOUT.toNanos()) : idleNanos)
-          || generation != state.generation();
+          || !state.isReadable(generation);
     }
 
     @Override

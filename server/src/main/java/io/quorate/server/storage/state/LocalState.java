@@ -40,6 +40,7 @@ public final class LocalState implements StateAccess {
   private volatile long generation;
   private volatile @Nullable String haltReason;
   private volatile boolean retired;
+  private volatile boolean keepsReplacedData;
   private volatile @Nullable String diskFullReason;
   private volatile LongFunction<SearchIndex> indexes = none -> SearchIndex.NONE;
 
@@ -341,5 +342,19 @@ public final class LocalState implements StateAccess {
   @Override
   public long generation() {
     return generation;
+  }
+
+  /** Declares that a replaced engine stays open until its views are closed. */
+  public void keepReplacedData() {
+    keepsReplacedData = true;
+  }
+
+  public boolean keepsReplacedData() {
+    return keepsReplacedData;
+  }
+
+  @Override
+  public boolean isReadable(long viewGeneration) {
+    return keepsReplacedData || viewGeneration == generation;
   }
 }

@@ -42,7 +42,12 @@ public interface StateAccess {
 
   /**
    * Returns a counter that increases whenever a snapshot from another node replaces this node's
-   * data. Scan cursors opened before an increase are invalid.
+   * data. That usually invalidates the open scan cursors; see {@link #isReadable}.
    */
   long generation();
+
+  /** Returns whether a view that was opened in the given {@link #generation} can still be read. */
+  default boolean isReadable(long generation) {
+    return generation == generation();
+  }
 }
