@@ -6,4 +6,23 @@
   -cp "$root/cli/target/quorate.jar:$root/embedded/target/classes" "$root/examples/guides/Needle.java" 2>needle.log | tee out
 grep "Leader: node" out
 grep "Found: doc1" out
-# LATER: file-based replication and copies to S3
+
+# Using rsync. The source is a backup repository instead of a database file, and a local directory stands for primary:/data.
+./quorate server --set replication.role=primary --set replication.mode=async --set node.data_dir=primary-data --set listen.host=127.0.0.1 --set listen.base_port=8070 >primary.log 2>&1 &
+./quorate server --set mirror.repository=data/vectors --set node.data_dir=replica-data --set listen.base_port=8078 >replica.log 2>&1 &
+mkdir data
+for value in first second; do
+  eventually "./quorate kv put doc1 $value --endpoints 127.0.0.1:8070"
+  ./quorate backup create primary/vectors --endpoints 127.0.0.1:8070
+  eventually "curl -fsS http://localhost:8080/livez"
+
+  # Sync the repository
+  rsync -avz --delete-after primary/vectors/ data/vectors/
+
+  # Reload replica
+  curl -fsS -X POST http://localhost:8080/reload
+
+  curl -fsS http://localhost:8080/kv/get/doc1 | grep "$value"
+done
+./quorate kv get doc1 --endpoints 127.0.0.1:8078 | grep second
+# LATER: copies to S3

@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import io.quorate.client.ClusterStatus;
+import io.quorate.client.Consistency;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
@@ -28,9 +29,25 @@ public abstract class ClientCommand extends Subcommand {
         if (cause instanceof QuorateException failure && reachedNoNode(client, failure)) {
           throw CommandFailure.unreachable(root().endpoints(), failure);
         }
-        throw e;
+        if (!(cause instanceof QuorateException failure && isLevelRefused(client, failure))) {
+          throw e;
+        }
       }
     }
+    // Reads without --consistency are eventually consistent on a file-based replica.
+    try (var client = connect(root -> root.clientBuilder().consistency(Consistency.EVENTUAL))) {
+      return run(client);
+    }
+  }
+
+  /**
+   * Returns whether a file-based replica refused the consistency level of a read. The client knows
+   * no member, so the command has changed nothing and is safe to repeat.
+   */
+  private static boolean isLevelRefused(QuorateClient client, QuorateException e) {
+    return e.code() == ErrorCode.INVALID_ARGUMENT
+        && client.topology().nodes().isEmpty()
+        && String.valueOf(e.getMessage()).contains("is a file-based replica");
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.quorate.cli;
 
+import io.quorate.client.QuorateClientBuilder;
+import java.util.function.Function;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateClient;
 import io.quorate.tls.TlsConfigException;
@@ -49,8 +51,13 @@ public abstract class Subcommand implements Callable<Integer> {
 
   /** Creates a client for the configured endpoints. The caller must close the client. */
   protected final QuorateClient connect() {
+    return connect(QuorateCommand::clientBuilder);
+  }
+
+  /** Creates a client from a builder that the function derives from the global options. */
+  protected final QuorateClient connect(Function<QuorateCommand, QuorateClientBuilder> builder) {
     try {
-      return root().clientBuilder().clientName("quorate-cli").build();
+      return builder.apply(root()).clientName("quorate-cli").build();
     } catch (TlsConfigException e) {
       throw CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {

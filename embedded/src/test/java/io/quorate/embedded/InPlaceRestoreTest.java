@@ -412,20 +412,7 @@ class InPlaceRestoreTest {
   }
 
   private BackupManifest backup(QuorateClient client) throws Exception {
-    var status = client.admin().status();
-    var node = status.nodes().getLast();
-    try (var source = new BackupSnapshotDownloader(Dialer.plaintext())) {
-      return new BackupJob(
-              BackupStore.open(repository().toString(), null, ProgressListener.NONE), source)
-          .run(
-              new BackupJob.Source(
-                  status.cluster(),
-                  status.groupId(),
-                  node.name(),
-                  node.address(),
-                  status.commitIndex()))
-          .backup();
-    }
+    return TestBackups.create(client, repository());
   }
 
   private static QuorateClient clientOf(List<EmbeddedNode> nodes) {

@@ -15,9 +15,9 @@ final class ReadOptions {
       paramLabel = "LEVEL",
       description = {
         "Consistency level: linearizable (default), lease, session, at-least (with --token),"
-            + " bounded:500ms or eventual."
+            + " bounded:500ms or eventual (the default on a file-based replica)."
       })
-  private String consistency = Consistency.LINEARIZABLE.toString();
+  private @Nullable String consistency;
 
   @Option(
       names = "--preference",
@@ -42,20 +42,20 @@ final class ReadOptions {
    * @throws IllegalArgumentException if the options are invalid
    */
   Kv applyTo(Kv kv) {
-    var view = kv.withConsistency(consistency());
+    var view = consistency == null ? kv : kv.withConsistency(parse(consistency));
     if (preference != null) view = view.withReadPreference(preference);
     return token == null ? view : view.withToken(token);
   }
 
   /** Returns a view of {@code collection} that uses these options. */
   DocumentCollection applyTo(DocumentCollection collection) {
-    var view = collection.withConsistency(consistency());
+    var view = consistency == null ? collection : collection.withConsistency(parse(consistency));
     if (preference != null) view = view.withReadPreference(preference);
     return token == null ? view : view.withToken(token);
   }
 
-  private Consistency consistency() {
-    if (!consistency.equals("at-least")) return Consistency.parse(consistency);
+  private Consistency parse(String level) {
+    if (!level.equals("at-least")) return Consistency.parse(level);
     if (token == null)
       throw new IllegalArgumentException("--consistency at-least requires --token");
     return Consistency.atLeast(token);

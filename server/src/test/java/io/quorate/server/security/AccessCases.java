@@ -187,6 +187,7 @@ final class AccessCases {
     }
     admin(null, "POST /replication/configure {'role':'none'}", REJECTED);
     admin(null, "POST /replication/promote {'node':'n9','plan':true}", REJECTED);
+    admin(null, "POST /reload", REJECTED);
     admin(null, "POST /replication/mode {'mode':''}", REJECTED);
     add(null, "GET /kv/get/a/k", OK, READ_KEYS);
     add(null, "POST /kv/set {'key':'a/k','value':'v'}", OK, WRITE_KEYS);

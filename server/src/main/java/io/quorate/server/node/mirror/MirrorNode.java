@@ -175,10 +175,9 @@ public final class MirrorNode implements ServerNode {
   }
 
   private static MirrorSource newSource(MirrorContext context) throws IOException {
-    if (context.config().mirror().upstreams().isEmpty()) {
-      throw StartupException.misconfigured("mirror.repository is not supported by this version");
-    }
-    return new UpstreamSource(context);
+    return context.config().mirror().upstreams().isEmpty()
+        ? new RepositorySource(context)
+        : new UpstreamSource(context);
   }
 
   private MirrorSource source() {
@@ -250,6 +249,9 @@ public final class MirrorNode implements ServerNode {
       state.onChange(this::updateIdentity);
       state.open();
       source.start();
+      if (source instanceof RepositorySource repository) {
+        http.enableReload(repository::reload);
+      }
       resources.add(this::closeShipper);
       serveClients();
       reporter.markStarted();

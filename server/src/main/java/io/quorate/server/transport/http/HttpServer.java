@@ -1,5 +1,8 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.ReloadResult;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
@@ -31,6 +34,7 @@ public final class HttpServer implements AutoCloseable {
   private final KvAndClusterApiHolder group;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
+  private volatile @Nullable Supplier<ReloadResult> reloader;
 
   /**
    * Creates the server without binding its port.
@@ -94,6 +98,15 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(
         new ReplicationRoutes(config, group::cluster, status, configurator, promotions).all());
     routes.add(
+        new Route<>(
+            Rule.CLUSTER_ADMIN,
+            "POST",
+            "/reload",
+            "switches a file-based replica to the newest complete copy in its repository",
+            Route.NoParameters.class,
+            ReloadResult.class,
+            (_, _) -> reload()));
+    routes.add(
         Route.simpleGet(
             Rule.AUTHENTICATED,
             "/openapi.json",
@@ -131,6 +144,26 @@ public final class HttpServer implements AutoCloseable {
                                 authorizer.maySeeProbeReason(context.caller())
                                     ? reason
                                     : "authenticate to see the reason"))));
+  }
+
+  private CompletableFuture<ReloadResult> reload() {
+    Supplier<ReloadResult> handler = reloader;
+    if (handler == null) {
+      throw RequestException.refused(
+          "this node is not a file-based replica (mirror.repository is not set), so there is"
+              + " nothing to reload; members and mirrors receive changes automatically");
+    }
+    return CompletableFuture.supplyAsync(
+        handler, task -> NodeThreads.platform().name("quorate-reload").start(task));
+  }
+
+  /**
+   * Enables {@code POST /reload}.
+   *
+   * @param handler reloads the repository of this file-based replica; may block
+   */
+  public void enableReload(Supplier<ReloadResult> handler) {
+    reloader = handler;
   }
 
   /**
