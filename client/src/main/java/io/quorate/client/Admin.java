@@ -203,6 +203,46 @@ public interface Admin {
   OkToStopResult okToStop(String node);
 
   /**
+   * Reports the recovery point that {@link #promoteMirror} would use, without changing anything.
+   * Contacts only the mirror, so it works while the cluster is down.
+   *
+   * @param address the mirror's gRPC address, {@code host:port}
+   * @return the recovery point, or the result of the promotion if it has already happened
+   * @throws UnsafeOperationException if the node is not a mirror, or has no usable data
+   * @throws QuorateException if the call fails or times out
+   */
+  MirrorPromotion planMirrorPromotion(String address);
+
+  /**
+   * Turns a mirror into the only voter of a new cluster, for disaster recovery. The writes that the
+   * mirror has not received are lost, and nothing stops the original cluster from accepting more.
+   *
+   * <p>Returns once the promotion is durable; the node accepts writes a few seconds later. Use a
+   * new client for them, because the new cluster rejects the clients, sessions and consistency
+   * tokens of the original one. Repeating the call returns the same result. The call reads all of
+   * the mirror's files, so a large mirror needs a longer {@linkplain #withTimeout timeout}.
+   *
+   * @param address the mirror's gRPC address, {@code host:port}
+   * @param dataLoss must be {@link DataLoss#ACCEPT}, because a mirror cannot know what it lacks
+   * @return the recovery point and the ID of the new cluster
+   * @throws UnsafeOperationException if the loss is not accepted, the original cluster still has a
+   *     reachable leader, or the node is not a mirror with usable data; nothing has changed
+   * @throws QuorateException if the call fails or times out; repeat it to learn the outcome
+   */
+  MirrorPromotion promoteMirror(String address, DataLoss dataLoss);
+
+  /**
+   * Promotes a mirror like {@link #promoteMirror} with {@link DataLoss#ACCEPT}, even if the
+   * original cluster still has a leader. Both clusters then accept writes independently.
+   *
+   * @param address the mirror's gRPC address, {@code host:port}
+   * @return the recovery point and the ID of the new cluster
+   * @throws UnsafeOperationException if the node is not a mirror, or has no usable data
+   * @throws QuorateException if the call fails or times out; repeat it to learn the outcome
+   */
+  MirrorPromotion forcePromoteMirror(String address);
+
+  /**
    * Starts replacing a node's data with a copy of the leader's, unless a resync is already in
    * progress. The node serves its old data until the copy is complete. Use {@link #resyncStatus} to
    * follow the progress.

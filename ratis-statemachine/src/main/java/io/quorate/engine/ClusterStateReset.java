@@ -1,5 +1,9 @@
 package io.quorate.engine;
 
+import io.quorate.cluster.TermHistory;
+import java.util.function.BiFunction;
+import java.util.Objects;
+import java.util.List;
 import io.quorate.change.ChangeLog;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.command.Bytes;
@@ -39,9 +43,25 @@ public final class ClusterStateReset {
    * @throws CorruptStateException if the copy cannot be opened
    */
   public static Checkpoint begin(Path copy, Path target, Bytes origin) {
+    return begin(copy, target, (_, _) -> origin);
+  }
+
+  /**
+   * Converts a state like {@link #begin(Path, Path, Bytes)}.
+   *
+   * @param describeOrigin computes the new origin from the state's term history and from its
+   *     current origin, which is empty if it has none
+   */
+  public static Checkpoint begin(
+      Path copy, Path target, BiFunction<List<TermHistory.Span>, Bytes, Bytes> describeOrigin) {
     try (RocksStore store = RocksStore.open(copy, StoreOptions.SMALL)) {
       AppliedPosition last =
           AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
+      Bytes origin =
+          describeOrigin.apply(
+              TermHistory.load(store).spans(last.applied()),
+              Objects.requireNonNullElse(
+                  store.get(ColumnFamily.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY));
       // Reset the stored Raft term to 1, because the new cluster starts counting terms from the
       // beginning. Otherwise its terms would be lower than the stored term, as if log entries had
       // been lost.

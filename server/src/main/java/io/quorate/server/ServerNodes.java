@@ -4,7 +4,8 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import io.quorate.server.node.ServerNode;
-import io.quorate.server.node.mirror.MirrorNode;
+import io.quorate.server.node.mirror.PromotableNode;
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 
@@ -21,8 +22,8 @@ public final class ServerNodes {
    */
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
-    return config.mirror().isEnabled()
-        ? new MirrorNode(config, kvDecorator)
+    return config.mirror().isEnabled() || MirrorPromotionFile.existsIn(config.node().dataDir())
+        ? PromotableNode.create(config, kvDecorator)
         : new Node(config, kvDecorator);
   }
 }

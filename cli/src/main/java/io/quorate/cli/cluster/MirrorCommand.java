@@ -7,5 +7,5 @@ import picocli.CommandLine.Command;
 @Command(
     name = "mirror",
     description = "Manages mirrors, which are read-only nodes that are not members of the cluster.",
-    subcommands = {MirrorListCommand.class})
+    subcommands = {MirrorListCommand.class, MirrorPromoteCommand.class})
 public final class MirrorCommand extends CommandGroup {}

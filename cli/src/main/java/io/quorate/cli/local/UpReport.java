@@ -38,6 +38,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
 
   /** Does not label nodes as primary or replica, because a promotion may have changed the roles. */
   private String role(LocalNode node) {
+    if (node.promoted()) return "  promoted to a separate cluster";
     if (node.mirror()) return "  mirror";
     if (node.intended() == IntendedRole.WITNESS) return "  witness";
     return node.learner() && !file.mode().equals(ClusterFile.PRIMARY_REPLICA) ? "  learner" : "";

@@ -1,5 +1,10 @@
 package io.quorate.client.internal;
 
+import java.util.Optional;
+import java.time.Instant;
+import io.quorate.proto.v1.PromoteMirrorRequest;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.client.MirrorPromotion;
 import io.grpc.MethodDescriptor;
 import io.quorate.client.Admin;
 import io.quorate.client.Auth;
@@ -176,6 +181,43 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
         reply.getReason(),
         reply.getConsequencesList(),
         reply.getFailureToleranceAfter());
+  }
+
+  @Override
+  public MirrorPromotion planMirrorPromotion(String address) {
+    var request = PromoteMirrorRequest.newBuilder().setDryRun(true).build();
+    return toMirrorPromotion(
+        unary.queryNode(address, ClusterGrpc.getPromoteMirrorMethod(), request, timeout));
+  }
+
+  @Override
+  public MirrorPromotion promoteMirror(String address, DataLoss dataLoss) {
+    return sendMirrorPromotion(
+        address, PromoteMirrorRequest.newBuilder().setAcceptLoss(dataLoss == DataLoss.ACCEPT));
+  }
+
+  @Override
+  public MirrorPromotion forcePromoteMirror(String address) {
+    return sendMirrorPromotion(
+        address, PromoteMirrorRequest.newBuilder().setAcceptLoss(true).setForce(true));
+  }
+
+  private MirrorPromotion sendMirrorPromotion(
+      String address, PromoteMirrorRequest.Builder request) {
+    return toMirrorPromotion(
+        unary.sendToNode(address, ClusterGrpc.getPromoteMirrorMethod(), request.build(), timeout));
+  }
+
+  private static MirrorPromotion toMirrorPromotion(PromoteMirrorReply reply) {
+    var mirror = reply.getMirror();
+    return new MirrorPromotion(
+        mirror.getName(),
+        mirror.getAppliedIndex(),
+        Optional.of(mirror.getLastEntryMs()).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
+        Optional.of(reply.getCompleteUntilMs()).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
+        Optional.of(reply.getGroupId()).filter(id -> !id.isEmpty()),
+        reply.getSourceAvailable(),
+        reply.getWarningsList());
   }
 
   @Override

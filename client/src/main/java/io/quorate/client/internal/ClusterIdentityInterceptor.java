@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.proto.v1.ClusterGrpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -86,6 +87,10 @@ final class ClusterIdentityInterceptor implements ClientInterceptor {
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+    if (method.equals(ClusterGrpc.getPromoteMirrorMethod())) {
+      // A promoted mirror belongs to a new cluster, which must still answer a retry of this call.
+      return next.newCall(method, options);
+    }
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
       public void start(Listener<A> listener, Metadata headers) {

@@ -221,6 +221,18 @@ public final class LocalCluster {
     }
   }
 
+  /**
+   * Updates {@code cluster.json} and the mirrors' configuration files after a mirror was promoted. It
+   * remains in the list of mirrors, so that it is still started and stopped, but leaves their chain.
+   */
+  public void recordPromotedMirrors() throws IOException {
+    try (var _ = ClusterLock.acquire(directory())) {
+      if (!reload()) return;
+      for (var mirror : file.mirrors()) NodeConfigFile.write(file, mirror);
+      file.save();
+    }
+  }
+
   /** Writes the configuration file of every node. The caller must hold the {@link ClusterLock}. */
   public void writeConfigs() throws IOException {
     for (var node : file.allNodes()) NodeConfigFile.write(file, node);

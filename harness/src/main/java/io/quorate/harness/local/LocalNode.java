@@ -1,5 +1,6 @@
 package io.quorate.harness.local;
 
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
 import java.nio.file.Path;
@@ -29,6 +30,11 @@ public record LocalNode(
 
   /** The number of ports per node: gRPC, Raft and HTTP. */
   private static final int PORTS = 3;
+
+  /** Returns whether the node was a mirror and has been promoted to a separate cluster. */
+  public boolean promoted() {
+    return mirror() && MirrorPromotionFile.existsIn(data());
+  }
 
   /** Returns whether the node joins as a non-voting member. */
   public boolean learner() {
@@ -87,13 +93,14 @@ public record LocalNode(
         .add("id", name)
         .add("pid", pid == 0 ? null : pid)
         .add("grpc", grpc())
-        .add("raft", mirror() ? null : raft())
+        .add("raft", mirror() && !promoted() ? null : raft())
         .add("http", http())
         .add("data_dir", data().toString())
         .add("log", log().toString())
         .add("config", config().toString())
         .add("learner", learner())
         .add("witness", intended == IntendedRole.WITNESS)
+        .add("promoted", promoted())
         .add("started_ms", startedMs == 0 ? null : startedMs);
   }
 }

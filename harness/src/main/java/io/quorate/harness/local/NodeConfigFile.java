@@ -72,8 +72,14 @@ public final class NodeConfigFile {
     settings.put("listen.host", LocalNode.HOST);
     settings.put("listen.base_port", Integer.toString(node.basePort()));
     settings.put("advertise_host", LocalNode.HOST);
-    if (node.mirror()) settings.put("mirror.upstreams", upstreams(cluster, node));
-    else settings.put("members", members(cluster, node));
+    if (node.promoted()) {
+      settings.put("members", node.name() + "=" + node.grpc());
+      settings.put(ClusterFile.ALLOW_BOOTSTRAP, "false");
+    } else if (node.mirror()) {
+      settings.put("mirror.upstreams", upstreams(cluster, node));
+    } else {
+      settings.put("members", members(cluster, node));
+    }
     settings.put("preset", "lan");
     settings.put("insecure", "false");
     if (cluster.tls()) {
@@ -83,17 +89,19 @@ public final class NodeConfigFile {
     var shared = new TreeMap<>(cluster.settings());
     var inapplicable = node.mirror() ? MEMBER_SETTINGS : MIRROR_SETTINGS;
     shared.keySet().removeIf(inapplicable.asMatchPredicate());
+    if (node.promoted()) shared.keySet().removeIf(MIRROR_SETTINGS.asMatchPredicate());
     settings.putAll(shared);
     return settings;
   }
 
   /**
-   * Returns the previous mirror of the chain. For the first mirror, returns the members that store
+   * Returns the previous mirror of the chain that has not been promoted. For the first mirror, returns the members that store
    * data, with the initial leader n1 last, so that a replica bears the load of log shipping.
    */
   private static String upstreams(ClusterFile cluster, LocalNode mirror) {
-    var position = cluster.mirrors().stream().map(LocalNode::name).toList().indexOf(mirror.name());
-    if (position > 0) return cluster.mirrors().get(position - 1).grpc();
+    var chain = cluster.mirrors().stream().filter(node -> !node.promoted()).toList();
+    var position = chain.stream().map(LocalNode::name).toList().indexOf(mirror.name());
+    if (position > 0) return chain.get(position - 1).grpc();
     return cluster.nodes().reversed().stream()
         .filter(node -> node.intended() != IntendedRole.WITNESS)
         .map(LocalNode::grpc)

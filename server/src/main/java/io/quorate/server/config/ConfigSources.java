@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import java.util.HashMap;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,13 @@ public final class ConfigSources {
 
   Map<String, String> environment() {
     return environment;
+  }
+
+  /** Returns a copy with further settings, which take precedence over all others. */
+  ConfigSources with(Map<String, String> added) {
+    var all = new HashMap<>(overrides);
+    all.putAll(added);
+    return new ConfigSources(file, environment, all);
   }
 
   List<RawSettingValue> flags() {

@@ -1,5 +1,7 @@
 package io.quorate.server.config;
 
+import com.google.common.base.Joiner;
+import java.util.TreeMap;
 import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -267,6 +269,32 @@ public record NodeConfig(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
     ConfigSources sources = new ConfigSources(file, environment, overrides);
     return of(SettingResolver.resolve(sources), sources);
+  }
+
+  /**
+   * Returns the configuration with which this mirror runs after its promotion, as the first voter of
+   * a new cluster. The result warns that the mirror settings should be replaced.
+   *
+   * @throws ConfigException if the settings are not valid for a member
+   */
+  public NodeConfig asPromotedMirror() {
+    var member = new TreeMap<String, String>();
+    // These settings have other defaults on a member than on a mirror.
+    member.put(SettingCatalog.NODE_NAME.name(), node.name);
+    member.put(SettingCatalog.NODE_DATA_DIR.name(), node.dataDir.toString());
+    member.put(SettingCatalog.LISTEN_HOST.name(), listen.host);
+    member.put(SettingCatalog.ADVERTISE_HOST.name(), advertiseHost);
+    member.put(SettingCatalog.MEMBERS.name(), node.name + "=" + grpcAddress());
+    member.put("membership.allow_bootstrap", "false");
+    String advice =
+        "this mirror was promoted, so it runs as a member and ignores its mirror settings; replace them with: "
+            + Joiner.on(", ").withKeyValueSeparator(": ").join(member);
+    member.put(MirrorSettings.UPSTREAMS.name(), "");
+    member.put(MirrorSettings.REPOSITORY.name(), "");
+    ConfigSources promoted = sources.with(member);
+    ResolvedSettings settings = SettingResolver.resolve(promoted);
+    settings.warnings().add(advice);
+    return of(settings, promoted);
   }
 
   /** Returns whether the node listens only on loopback, so that other machines cannot reach it. */

@@ -1,5 +1,9 @@
 package io.quorate.server.node;
 
+import io.quorate.server.raft.GroupSpec;
+import java.io.UncheckedIOException;
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ClusterStatus;
@@ -133,7 +137,7 @@ final class NodeAdmin {
     return new ClusterService(
         api,
         new ClusterService.NodeHandlers(
-            configurator::configure, this::promote, rollbacks::handle, this::resync),
+            configurator::configure, this::promote, rollbacks::handle, this::resync, _ -> mirrorPromotion()),
         errors);
   }
 
@@ -161,6 +165,22 @@ final class NodeAdmin {
           Deadline.after(MODE_CHANGE_TIMEOUT));
     }
     return reply;
+  }
+
+  /** Answers a retry of the promotion that made this node a member, and refuses other requests. */
+  private PromoteMirrorReply mirrorPromotion() {
+    String groupId = directory.enteredGroup().map(GroupSpec::groupId).orElse("");
+    try {
+      return MirrorPromotionFile.read(directory.directory())
+          .filter(promotion -> promotion.getGroupId().equals(groupId))
+          .orElseThrow(
+              () ->
+                  RequestException.refused(
+                      "%s is a member of the cluster, not a mirror; to make it the leader, use `quorate failover`, or `quorate recover` if the quorum is lost"
+                          .formatted(profile.name())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private ResyncReply resync(ResyncRequest request) {

@@ -10,10 +10,11 @@ import java.net.ServerSocket;
  * Checks that the Raft port is free before Ratis binds it. If the port is in use, Ratis exits the
  * process or hangs.
  */
-final class RaftPortCheck {
+public final class RaftPortCheck {
   private RaftPortCheck() {}
 
-  static void check(NodeConfig.Listen listen) {
+  /** Throws {@link StartupException} if the port cannot be opened. */
+  public static void check(NodeConfig.Listen listen) {
     String host = listen.host();
     int port = listen.raftPort();
     try (ServerSocket socket = new ServerSocket()) {

@@ -165,6 +165,7 @@ final class AccessCases {
     admin(ClusterGrpc.getRollbacksMethod(), "", OK);
     admin(ClusterGrpc.getResyncMethod(), "", OK);
     admin(ClusterGrpc.getScrubMethod(), "", OK);
+    admin(ClusterGrpc.getPromoteMirrorMethod(), "dry_run: true", REJECTED);
     admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
     admin(SnapshotsGrpc.getReadMethod(), "checkpoint_id: '$SNAPSHOT' file: 'CURRENT'", OK);
     admin(SnapshotsGrpc.getCloseMethod(), "checkpoint_id: '$SNAPSHOT'", OK);

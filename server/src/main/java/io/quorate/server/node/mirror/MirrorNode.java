@@ -83,6 +83,7 @@ public final class MirrorNode implements ServerNode {
   private final ReadService reader;
   private final MirrorReads reads;
   private final MirrorAdmin admin;
+  private final MirrorPromoter promoter;
   private final CheckpointServer checkpoints;
   private final Metrics metrics;
   private final GrpcErrorMapper errors;
@@ -129,6 +130,7 @@ public final class MirrorNode implements ServerNode {
                   descendants::mirrors,
                   reporter::current));
       resources.add(source);
+      this.promoter = resources.add(new MirrorPromoter(config, state, source, reporter, security));
       this.reader = resources.add(newReader());
       this.reads = new MirrorReads(state, reader);
       this.admin =
@@ -155,7 +157,7 @@ public final class MirrorNode implements ServerNode {
           new ClusterService(
               () -> admin,
               new ClusterService.NodeHandlers(
-                  admin.refusing(), admin.refusing(), rollbacks::handle, admin.refusing()),
+                  admin.refusing(), admin.refusing(), rollbacks::handle, admin.refusing(), promoter::promote),
               errors));
       this.http =
           new HttpServer(
@@ -178,6 +180,19 @@ public final class MirrorNode implements ServerNode {
     return context.config().mirror().upstreams().isEmpty()
         ? new RepositorySource(context)
         : new UpstreamSource(context);
+  }
+
+  /** Runs a callback once this mirror has been promoted. It must not block. */
+  void onPromoted(Runnable callback) {
+    var _ =
+        promoter.committed.thenAccept(
+            groupId -> {
+              // A client that connects now must not bind itself to the original cluster.
+              grpc.suspend();
+              http.suspend();
+              grpc.setGroupIdentity(GroupIdentities.of(groupId, 1, config.cluster()));
+              callback.run();
+            });
   }
 
   private MirrorSource source() {
@@ -248,6 +263,7 @@ public final class MirrorNode implements ServerNode {
           });
       state.onChange(this::updateIdentity);
       state.open();
+      MirrorConversion.discard(state.directory());
       source.start();
       if (source instanceof RepositorySource repository) {
         http.enableReload(repository::reload);

@@ -541,6 +541,11 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   /** Returns the directory in which a mirror keeps its data, in the layout of a group. */
   public GroupDirectory mirrorDirectory() {
+    return mirrorDirectory(root);
+  }
+
+  /** Returns the {@link #mirrorDirectory()} of a data directory that is not open. */
+  public static GroupDirectory mirrorDirectory(Path root) {
     return new GroupDirectory(root.resolve("mirror"));
   }
 

@@ -1,5 +1,7 @@
 package io.quorate.server.transport.grpc;
 
+import io.quorate.proto.v1.PromoteMirrorRequest;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -57,12 +59,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * @param rollbacks the handler for requests about writes that were rolled back after a failover;
    *     may block
    * @param resyncs the handler for requests to resynchronize this node's data; may block briefly
+   * @param mirrorPromotions the handler for requests to promote a mirror; may block
    */
   public record NodeHandlers(
       Function<String, ReplicationSettingsStore.Reply> configurator,
       Function<PromotionRequest, PromotionReply> promotions,
       Function<RollbackRequest, RollbackReply> rollbacks,
-      Function<ResyncRequest, ResyncReply> resyncs) {}
+      Function<ResyncRequest, ResyncReply> resyncs,
+      Function<PromoteMirrorRequest, PromoteMirrorReply> mirrorPromotions) {}
 
   /**
    * Creates the service.
@@ -228,6 +232,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void resync(ResyncRequest request, StreamObserver<ResyncReply> reply) {
     replies.send(reply, () -> CompletableFuture.completedFuture(node.resyncs().apply(request)));
+  }
+
+  @Override
+  public void promoteMirror(PromoteMirrorRequest request, StreamObserver<PromoteMirrorReply> reply) {
+    replies.send(
+        reply, () -> CompletableFuture.completedFuture(node.mirrorPromotions().apply(request)));
   }
 
   @Override

@@ -109,6 +109,7 @@ final class ServiceRegistry extends HandlerRegistry {
     return service.equals(NodeGrpc.SERVICE_NAME)
         || service.equals(SnapshotsGrpc.SERVICE_NAME)
         || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
+        || method.equals(ClusterGrpc.getPromoteMirrorMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -75,7 +76,8 @@ class GrpcServerTest {
             json -> new ReplicationSettingsStore.Reply(true, "", json),
             request -> PromotionReply.getDefaultInstance(),
             request -> RollbackReply.getDefaultInstance(),
-            request -> ResyncReply.getDefaultInstance()),
+            request -> ResyncReply.getDefaultInstance(),
+ request -> PromoteMirrorReply.getDefaultInstance()),
         server.errors);
   }
 
