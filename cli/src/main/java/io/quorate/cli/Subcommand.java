@@ -1,11 +1,11 @@
 package io.quorate.cli;
 
-import io.quorate.client.QuorateClientBuilder;
-import java.util.function.Function;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.tls.TlsConfigException;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;

@@ -5,10 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.server.backup.RestorePlanner;
-import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.api.RequestException;
 import io.quorate.client.Consistency;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Kv;
@@ -118,7 +114,13 @@ class FileReplicaTest {
   }
 
   private static long fullCopies(EmbeddedNode replica) {
-    return replica.client().admin().localStatus(replica.address()).mirror().orElseThrow().fullSyncs();
+    return replica
+        .client()
+        .admin()
+        .localStatus(replica.address())
+        .mirror()
+        .orElseThrow()
+        .fullSyncs();
   }
 
   @Test
@@ -164,7 +166,8 @@ class FileReplicaTest {
     }
     reader.join();
     var generations = directory.resolve("replica/mirror/state").toFile();
-    soon().until(() -> generations.list((_, name) -> name.startsWith("gen-")), it -> it.length == 1);
+    soon()
+        .until(() -> generations.list((_, name) -> name.startsWith("gen-")), it -> it.length == 1);
   }
 
   @Test

@@ -129,7 +129,8 @@ class MirrorPromotionTest {
     promoted.kv().put("k", "promoted");
     source.client().kv().put("k", "original");
     var local = leaf.client().kv().withConsistency(Consistency.EVENTUAL);
-    soon().until(() -> local.get("k").value().map(it -> it.utf8().equals("original")).orElse(false));
+    soon()
+        .until(() -> local.get("k").value().map(it -> it.utf8().equals("original")).orElse(false));
     soon()
         .until(
             () ->

@@ -1,11 +1,8 @@
 package io.quorate.engine;
 
-import io.quorate.cluster.TermHistory;
-import java.util.function.BiFunction;
-import java.util.Objects;
-import java.util.List;
 import io.quorate.change.ChangeLog;
 import io.quorate.cluster.ClusterTable;
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.store.AppliedPosition;
@@ -18,6 +15,9 @@ import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
 
 /** Converts a copy of one cluster's state into the initial state of a new cluster. */
 public final class ClusterStateReset {

@@ -1,6 +1,5 @@
 package io.quorate.engine;
 
-import java.util.Set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
@@ -35,6 +34,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package io.quorate.store;
 
-import java.util.Set;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Manages the state directory. It contains generations {@code gen-1, gen-2, …}, each a complete
@@ -39,7 +39,8 @@ public final class StateDirectory {
 
   /**
    * Opens the current generation like {@link #open(StoreOptions)}, but keeps the given earlier
-   * generations, which are still being read. The caller deletes them with {@link #deleteGeneration}.
+   * generations, which are still being read. The caller deletes them with {@link
+   * #deleteGeneration}.
    */
   public RocksStore open(StoreOptions options, Set<Long> inUse) {
     try {

@@ -28,8 +28,9 @@ import picocli.CommandLine.Parameters;
     name = "promote",
     description = {
       "Turns a mirror into a new cluster, for disaster recovery.",
-      "Shows the recovery point first. Writes that the mirror has not received are lost, and nothing"
-          + " stops the original cluster from accepting more. Only the mirror has to be reachable.",
+      "Shows the recovery point first. Writes that the mirror has not received are lost, and"
+          + " nothing stops the original cluster from accepting more. Only the mirror has to be"
+          + " reachable.",
       "The command can be repeated safely. The default --timeout of the promotion is 10m."
     },
     footer = {
@@ -46,7 +47,8 @@ final class MirrorPromoteCommand extends Subcommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "MIRROR",
-      description = "Name or gRPC address of the mirror (default: the only address in --endpoints).")
+      description =
+          "Name or gRPC address of the mirror (default: the only address in --endpoints).")
   private String mirror = "";
 
   @Option(names = "--dry-run", description = "Shows the recovery point without changing anything.")
@@ -125,7 +127,8 @@ final class MirrorPromoteCommand extends Subcommand {
     } catch (QuorateException e) {
       throw CommandFailure.of(e)
           .withContext(
-              "cannot look up " + mirror + ": ", "Specify the mirror's address, HOST:PORT, instead.");
+              "cannot look up " + mirror + ": ",
+              "Specify the mirror's address, HOST:PORT, instead.");
     }
   }
 
@@ -221,7 +224,9 @@ final class MirrorPromoteCommand extends Subcommand {
         .line(
             result
                 .clusterId()
-                .map(id -> "%s at %s is now a new cluster (%s).".formatted(result.name(), address, id))
+                .map(
+                    id ->
+                        "%s at %s is now a new cluster (%s).".formatted(result.name(), address, id))
                 .orElse("Nothing was changed."));
     result.warnings().forEach(warning -> output().line("- " + warning));
   }

@@ -1,10 +1,5 @@
 package io.quorate.client.internal;
 
-import java.util.Optional;
-import java.time.Instant;
-import io.quorate.proto.v1.PromoteMirrorRequest;
-import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.client.MirrorPromotion;
 import io.grpc.MethodDescriptor;
 import io.quorate.client.Admin;
 import io.quorate.client.Auth;
@@ -14,6 +9,7 @@ import io.quorate.client.Election;
 import io.quorate.client.LeaderChange;
 import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
+import io.quorate.client.MirrorPromotion;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.OkToStopResult;
 import io.quorate.client.PromotionResult;
@@ -26,6 +22,8 @@ import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.ScrubRequest;
@@ -33,9 +31,11 @@ import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Implements {@link Admin} with blocking calls to the gRPC Cluster service. Thread-safe. */

@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import io.quorate.proto.v1.ClusterGrpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -9,6 +8,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GroupIdentity;

@@ -222,8 +222,9 @@ public final class LocalCluster {
   }
 
   /**
-   * Updates {@code cluster.json} and the mirrors' configuration files after a mirror was promoted. It
-   * remains in the list of mirrors, so that it is still started and stopped, but leaves their chain.
+   * Updates {@code cluster.json} and the mirrors' configuration files after a mirror was promoted.
+   * It remains in the list of mirrors, so that it is still started and stopped, but leaves their
+   * chain.
    */
   public void recordPromotedMirrors() throws IOException {
     try (var _ = ClusterLock.acquire(directory())) {

@@ -1,8 +1,8 @@
 package io.quorate.harness.local;
 
-import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

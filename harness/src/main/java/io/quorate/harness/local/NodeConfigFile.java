@@ -95,8 +95,9 @@ public final class NodeConfigFile {
   }
 
   /**
-   * Returns the previous mirror of the chain that has not been promoted. For the first mirror, returns the members that store
-   * data, with the initial leader n1 last, so that a replica bears the load of log shipping.
+   * Returns the previous mirror of the chain that has not been promoted. For the first mirror,
+   * returns the members that store data, with the initial leader n1 last, so that a replica bears
+   * the load of log shipping.
    */
   private static String upstreams(ClusterFile cluster, LocalNode mirror) {
     var chain = cluster.mirrors().stream().filter(node -> !node.promoted()).toList();

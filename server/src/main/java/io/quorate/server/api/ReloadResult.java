@@ -12,5 +12,6 @@ public record ReloadResult(
     @JsonPropertyDescription(
             "false if the repository has a newer copy that is incomplete or damaged")
         boolean latest,
-    @JsonPropertyDescription("why the newest copy was skipped, or which writes are no longer served")
+    @JsonPropertyDescription(
+            "why the newest copy was skipped, or which writes are no longer served")
         @Nullable String warning) {}

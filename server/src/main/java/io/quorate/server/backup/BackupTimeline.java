@@ -1,11 +1,11 @@
 package io.quorate.server.backup;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import io.quorate.command.Bytes;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.cluster.TermHistory;
+import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,8 +47,8 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
   }
 
   /**
-   * Returns the origin to store in the state of a promoted mirror, so that the new cluster's backups
-   * continue the timeline of the original cluster.
+   * Returns the origin to store in the state of a promoted mirror, so that the new cluster's
+   * backups continue the timeline of the original cluster.
    *
    * @param origin the origin of the mirrored cluster, or empty if that started empty
    */
@@ -58,7 +58,8 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
     if (!origin.isEmpty()) {
       try {
         all.addAll(
-            BackupManifest.parse(origin.array(), CatalogEntry.FORMAT, BackupTimeline.class).segments);
+            BackupManifest.parse(origin.array(), CatalogEntry.FORMAT, BackupTimeline.class)
+                .segments);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

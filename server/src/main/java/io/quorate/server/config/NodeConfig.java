@@ -1,7 +1,6 @@
 package io.quorate.server.config;
 
 import com.google.common.base.Joiner;
-import java.util.TreeMap;
 import com.google.common.collect.Comparators;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -272,8 +272,8 @@ public record NodeConfig(
   }
 
   /**
-   * Returns the configuration with which this mirror runs after its promotion, as the first voter of
-   * a new cluster. The result warns that the mirror settings should be replaced.
+   * Returns the configuration with which this mirror runs after its promotion, as the first voter
+   * of a new cluster. The result warns that the mirror settings should be replaced.
    *
    * @throws ConfigException if the settings are not valid for a member
    */
@@ -287,7 +287,8 @@ public record NodeConfig(
     member.put(SettingCatalog.MEMBERS.name(), node.name + "=" + grpcAddress());
     member.put("membership.allow_bootstrap", "false");
     String advice =
-        "this mirror was promoted, so it runs as a member and ignores its mirror settings; replace them with: "
+        "this mirror was promoted, so it runs as a member and ignores its mirror settings; replace"
+            + " them with: "
             + Joiner.on(", ").withKeyValueSeparator(": ").join(member);
     member.put(MirrorSettings.UPSTREAMS.name(), "");
     member.put(MirrorSettings.REPOSITORY.name(), "");

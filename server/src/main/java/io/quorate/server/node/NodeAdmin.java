@@ -1,13 +1,10 @@
 package io.quorate.server.node;
 
-import io.quorate.server.raft.GroupSpec;
-import java.io.UncheckedIOException;
-import io.quorate.server.storage.datadir.MirrorPromotionFile;
-import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
@@ -24,16 +21,19 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.node.group.Group;
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -137,7 +137,11 @@ final class NodeAdmin {
     return new ClusterService(
         api,
         new ClusterService.NodeHandlers(
-            configurator::configure, this::promote, rollbacks::handle, this::resync, _ -> mirrorPromotion()),
+            configurator::configure,
+            this::promote,
+            rollbacks::handle,
+            this::resync,
+            _ -> mirrorPromotion()),
         errors);
   }
 

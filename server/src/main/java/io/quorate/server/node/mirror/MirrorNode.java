@@ -157,7 +157,11 @@ public final class MirrorNode implements ServerNode {
           new ClusterService(
               () -> admin,
               new ClusterService.NodeHandlers(
-                  admin.refusing(), admin.refusing(), rollbacks::handle, admin.refusing(), promoter::promote),
+                  admin.refusing(),
+                  admin.refusing(),
+                  rollbacks::handle,
+                  admin.refusing(),
+                  promoter::promote),
               errors));
       this.http =
           new HttpServer(

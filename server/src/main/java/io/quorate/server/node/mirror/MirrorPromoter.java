@@ -1,8 +1,8 @@
 package io.quorate.server.node.mirror;
 
-import io.quorate.engine.Engine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -83,8 +83,8 @@ final class MirrorPromoter implements AutoCloseable {
     }
     if (sourceAvailable && !request.getForce()) {
       throw refused(
-          "the original cluster still has a leader. Stop that cluster first, or add --force to create"
-              + " a second, independent cluster");
+          "the original cluster still has a leader. Stop that cluster first, or add --force to"
+              + " create a second, independent cluster");
     }
     if (!request.getAcceptLoss()) {
       throw refused(
@@ -163,9 +163,9 @@ final class MirrorPromoter implements AutoCloseable {
     long generation = state.local().generation();
     reply.setGroupId(UUID.randomUUID().toString());
     try {
-      Engine engine = state.local().query(open -> open).orElseThrow(() -> new IOException(REPLACED));
-      TermIndex position =
-          MirrorConversion.prepare(engine, state.groupId(), state.directory());
+      Engine engine =
+          state.local().query(open -> open).orElseThrow(() -> new IOException(REPLACED));
+      TermIndex position = MirrorConversion.prepare(engine, state.groupId(), state.directory());
       if (state.local().generation() != generation) {
         throw new IOException(REPLACED);
       }

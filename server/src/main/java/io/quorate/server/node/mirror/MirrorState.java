@@ -1,6 +1,5 @@
 package io.quorate.server.node.mirror;
 
-import java.util.Set;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
@@ -42,6 +41,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -144,7 +144,8 @@ final class MirrorState implements AutoCloseable {
   /** Lets the scans that are open during a {@link #replace} finish on the old data. */
   void keepReplacedDataForScans() {
     local.keepReplacedData();
-    resources.add(new PeriodicTask("quorate-replaced-data", Duration.ofSeconds(1), this::deleteReplaced));
+    resources.add(
+        new PeriodicTask("quorate-replaced-data", Duration.ofSeconds(1), this::deleteReplaced));
   }
 
   private synchronized void deleteReplaced() throws IOException {

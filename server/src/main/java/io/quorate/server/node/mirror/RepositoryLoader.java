@@ -1,6 +1,5 @@
 package io.quorate.server.node.mirror;
 
-import io.quorate.store.StorageException;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.command.UnknownEntryVersionException;
@@ -18,6 +17,7 @@ import io.quorate.server.backup.RestorePlan;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.shipping.ShippingException;
 import io.quorate.store.Checkpoint;
+import io.quorate.store.StorageException;
 import io.quorate.store.StorageFullException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Advances a file-based replica to the newest complete copy in its repository. It applies only the
- * new archive segments if they continue the served data, and otherwise builds a new copy of the data
- * next to it. Only one thread at a time may call {@link #load}.
+ * new archive segments if they continue the served data, and otherwise builds a new copy of the
+ * data next to it. Only one thread at a time may call {@link #load}.
  */
 final class RepositoryLoader {
   private static final Logger LOG = LoggerFactory.getLogger(RepositoryLoader.class);

@@ -1,7 +1,5 @@
 package io.quorate.server.transport.grpc;
 
-import io.quorate.proto.v1.PromoteMirrorRequest;
-import io.quorate.proto.v1.PromoteMirrorReply;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -13,6 +11,8 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ReplicationConfigured;
@@ -235,7 +235,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void promoteMirror(PromoteMirrorRequest request, StreamObserver<PromoteMirrorReply> reply) {
+  public void promoteMirror(
+      PromoteMirrorRequest request, StreamObserver<PromoteMirrorReply> reply) {
     replies.send(
         reply, () -> CompletableFuture.completedFuture(node.mirrorPromotions().apply(request)));
   }

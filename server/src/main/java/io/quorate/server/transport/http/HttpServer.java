@@ -1,8 +1,5 @@
 package io.quorate.server.transport.http;
 
-import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.api.RequestException;
-import io.quorate.server.api.ReloadResult;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
@@ -10,6 +7,9 @@ import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.ReloadResult;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;

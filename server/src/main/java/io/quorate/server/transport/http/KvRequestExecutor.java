@@ -49,7 +49,8 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
 
   static final String CONSISTENCY =
       "the read consistency: linearizable (default), lease or eventual; any node serves eventual"
-          + " reads locally, even without a primary, and they are the default on a file-based replica";
+          + " reads locally, even without a primary, and they are the default on a file-based"
+          + " replica";
   static final String CONCERN =
       "the write concern: majority, all, local or a number of members; append :applied to also wait"
           + " until those members have applied the write; default: the write quorum of the"

@@ -26,6 +26,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -87,7 +88,7 @@ class MirrorConversionTest {
       }
       var staged = new GroupDirectory(mirror.root().resolve("promotion"));
       GroupDirectory group = directory.groupDirectory(PROMOTED);
-      for (Step step : List.of(Step.values()).subList(0, last.ordinal() + 1)) {
+      for (Step step : EnumSet.range(Step.PREPARED, last)) {
         switch (step) {
           case PREPARED -> {}
           case COMMITTED ->
@@ -99,8 +100,7 @@ class MirrorConversionTest {
           }
           case GROUP_ENTERED -> {
             var address =
-                NodeProfile.of(config, config.node().role(), "")
-                    .address(directory.nodeId());
+                NodeProfile.of(config, config.node().role(), "").address(directory.nodeId());
             directory.enter(
                 new GroupSpec(PROMOTED, 1, List.of(GroupSpec.Member.of(address, true))));
           }
@@ -122,14 +122,22 @@ class MirrorConversionTest {
           null,
           Map.of(),
           Map.of(
-              "node.name", "m1",
-              "node.data_dir", root.toString(),
-              "mirror.upstreams", "127.0.0.1:1",
-              "election.warm_up", "false",
-              "disk.ballast_bytes", "0",
-              "listen.grpc_port", Integer.toString(grpc.getLocalPort()),
-              "listen.raft_port", Integer.toString(raft.getLocalPort()),
-              "listen.http_port", Integer.toString(http.getLocalPort())));
+              "node.name",
+              "m1",
+              "node.data_dir",
+              root.toString(),
+              "mirror.upstreams",
+              "127.0.0.1:1",
+              "election.warm_up",
+              "false",
+              "disk.ballast_bytes",
+              "0",
+              "listen.grpc_port",
+              Integer.toString(grpc.getLocalPort()),
+              "listen.raft_port",
+              Integer.toString(raft.getLocalPort()),
+              "listen.http_port",
+              Integer.toString(http.getLocalPort())));
     }
   }
 }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.proto.v1.PromoteMirrorReply;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -28,6 +27,7 @@ import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ResyncReply;
@@ -77,7 +77,7 @@ class GrpcServerTest {
             request -> PromotionReply.getDefaultInstance(),
             request -> RollbackReply.getDefaultInstance(),
             request -> ResyncReply.getDefaultInstance(),
- request -> PromoteMirrorReply.getDefaultInstance()),
+            request -> PromoteMirrorReply.getDefaultInstance()),
         server.errors);
   }
 
