@@ -14,7 +14,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "prune",
     description = {
-      "Deletes old backups, manual and scheduled, and all files that no remaining backup needs.",
+      "Deletes old backups, manual and scheduled, and all files and archived log segments that no"
+          + " remaining backup needs.",
       "Abandoned backups and those that cannot be restored do not count toward --keep."
     },
     footer = {"", "Example:", "  quorate backup prune /mnt/backups --keep 7"})
@@ -47,14 +48,18 @@ final class BackupPruneCommand extends Subcommand {
               Json.fields()
                   .add("deleted", pruned.backups())
                   .add("files", pruned.files())
+                  .add("segments", pruned.segments())
                   .add("bytes", pruned.bytes())
                   .add("unreadable", pruned.unreadable()));
     } else {
       output()
           .line(
-              "Deleted %s and %s, %s."
+              "Deleted %s%s and %s, %s."
                   .formatted(
                       PluralFormatter.of(pruned.backups().size(), "backup"),
+                      pruned.segments() == 0
+                          ? ""
+                          : ", " + PluralFormatter.of(pruned.segments(), "archive segment"),
                       PluralFormatter.of(pruned.files(), "file"),
                       BackupProgressPrinter.formatSize(pruned.bytes())));
       if (!pruned.unreadable().isEmpty()) {

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.ReadReply;
@@ -108,6 +109,7 @@ public final class MetricTable {
       metrics.mirror(MirrorStatus::getDefaultInstance, true);
       metrics.logShipping(() -> 0, () -> 0);
       metrics.snapshots(() -> 0, () -> 0, () -> 0);
+      metrics.archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
       metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
       var context = RequestContext.internal(Duration.ofMinutes(1));
       var _ = metrics.metered(stub(ReadApi.class)).read(ReadRequest.getDefaultInstance(), context);

@@ -74,6 +74,24 @@ public final class ArchiveStore {
     return segments;
   }
 
+  /**
+   * Lists the readable segments that can follow a position. Older directories are not listed,
+   * unless no segment covers the position.
+   */
+  List<SegmentInfo> listReadableSince(String groupId, TermIndex position) throws IOException {
+    List<SegmentInfo> segments = new ArrayList<>();
+    for (Directory directory : directories(groupId).reversed()) {
+      List<SegmentInfo> found = list(directory).stream().filter(this::canRead).toList();
+      segments.addAll(found);
+      // A directory that starts at the position itself may belong to a branch from there.
+      if (directory.start().compareTo(position) < 0
+          && found.stream().anyMatch(segment -> segment.covers(position))) {
+        break;
+      }
+    }
+    return segments;
+  }
+
   /** Returns whether the segment has the encryption key that this store was opened with. */
   public boolean canRead(SegmentInfo segment) {
     return segment.keyId().equals(keyId);

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  */
 final class BackupCatalog {
   /** Orders the entries of the backup catalog by when they were written. */
-  private static final Comparator<CatalogEntry> BY_SEQUENCE =
+  static final Comparator<CatalogEntry> BY_SEQUENCE =
       Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
 
   /**

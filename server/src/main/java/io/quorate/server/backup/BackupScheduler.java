@@ -21,7 +21,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates a backup of this node whenever the cluster's latest backup is older than the configured
- * interval.
+ * interval, or the {@link Archiver} needs a base backup.
  *
  * <p>Every node runs a scheduler, without coordination. The nodes use staggered delays, and the
  * leader's is the longest. Usually the first node creates the backup, and the others then find that
@@ -39,6 +42,8 @@ public final class BackupScheduler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
   private static final Duration MAX_POLL_INTERVAL = Duration.ofMinutes(1);
   private static final Duration MAX_RETRY_INTERVAL = Duration.ofHours(1);
+  private static final Duration REQUESTED_POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_REQUESTED_RETRY_INTERVAL = Duration.ofMinutes(5);
   private static final Duration MAX_DELAY_PER_RANK = Duration.ofMinutes(10);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -55,6 +60,11 @@ public final class BackupScheduler implements AutoCloseable {
   private final Thread thread = NodeThreads.platform().name("quorate-backup").unstarted(this::run);
 
   private final AtomicLong failures = new AtomicLong();
+  private final Semaphore wake = new Semaphore(0);
+
+  /** The callback of the pending {@link #request}, or null if there is none. */
+  private final AtomicReference<@Nullable Runnable> request = new AtomicReference<>();
+
   private volatile String error = "";
   private volatile @Nullable CatalogEntry latest;
 
@@ -181,16 +191,45 @@ public final class BackupScheduler implements AutoCloseable {
                 .count();
   }
 
+  /**
+   * Makes this node create a backup at once, even if none is due, and retry until it succeeds. The
+   * backup contains every entry that this node has applied now.
+   *
+   * @param onCreated runs on the scheduler's thread when the backup is complete
+   */
+  void request(Runnable onCreated) {
+    request.set(onCreated);
+    wake.release();
+  }
+
+  boolean isRequested() {
+    return request.get() != null;
+  }
+
+  /** Withdraws a {@link #request}. A backup that has already started continues. */
+  void cancelRequest() {
+    request.set(null);
+  }
+
   private void run() {
     Duration interval = min(config.interval().dividedBy(20), MAX_POLL_INTERVAL);
     Duration maxRetry = min(config.interval(), MAX_RETRY_INTERVAL);
     Duration pause = interval;
     try {
       while (true) {
-        Thread.sleep(pause);
+        if (wake.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+          wake.drainPermits();
+          pause = REQUESTED_POLL_INTERVAL;
+        }
         // Back off after a failure, because each attempt takes a snapshot of the node and usually
         // fails for the same reason.
-        pause = poll() ? interval : min(pause.multipliedBy(2), maxRetry);
+        boolean succeeded = poll();
+        Duration doubled = pause.multipliedBy(2);
+        if (isRequested()) {
+          pause = succeeded ? REQUESTED_POLL_INTERVAL : min(doubled, MAX_REQUESTED_RETRY_INTERVAL);
+        } else {
+          pause = succeeded ? interval : min(doubled, maxRetry);
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -202,9 +241,11 @@ public final class BackupScheduler implements AutoCloseable {
    */
   boolean poll() throws InterruptedException {
     try {
+      // Read the request first, so that the node's state is at least as recent.
+      Runnable requested = request.get();
       Optional<NodeState> nodeState = nodeStates.get();
       if (nodeState.isPresent()) {
-        backUpIfDue(nodeState.get());
+        backUpIfDue(nodeState.get(), requested);
       }
       error = "";
     } catch (RepositoryLockedException e) {
@@ -212,25 +253,26 @@ public final class BackupScheduler implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       error = Objects.requireNonNullElse(e.getMessage(), e.toString());
       failures.incrementAndGet();
+      // Open the repository again for the next attempt, because the key file may have changed.
+      store = null;
       LOG.warn("scheduled backup to {} failed: {}", config.repository(), error);
       return false;
     }
     return true;
   }
 
-  private void backUpIfDue(NodeState nodeState) throws IOException, InterruptedException {
+  private void backUpIfDue(NodeState nodeState, @Nullable Runnable requested)
+      throws IOException, InterruptedException {
     if (store == null) {
       store = environment.open();
     }
     BackupStore repository = store;
     if (!repository.repository().isInitialized()) {
-      throw new IOException(
-          "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
-              .formatted(config.repository(), config.repository()));
+      throw notInitialized(config.repository());
     }
     BackupCatalog catalog = repository.catalog();
     repository.requireKey(catalog);
-    if (!isDue(repository, catalog, nodeState)) {
+    if (!isDue(repository, catalog, nodeState) && requested == null) {
       return;
     }
     BackupJob.Result created =
@@ -238,6 +280,9 @@ public final class BackupScheduler implements AutoCloseable {
             repository, nodeState.source(), BackupJob.Options.scheduled(config.bytesPerSecond()));
     latest = created.entry();
     notDueAt = clock.instant();
+    if (requested != null && request.compareAndSet(requested, null)) {
+      requested.run();
+    }
     LOG.info(
         "created backup {} in {}: {} bytes, of which {} were uploaded",
         created.backup().id(),
@@ -248,6 +293,12 @@ public final class BackupScheduler implements AutoCloseable {
     if (config.retention() > 0) {
       prune(repository, created.backup());
     }
+  }
+
+  static IOException notInitialized(String repository) {
+    return new IOException(
+        "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
+            .formatted(repository, repository));
   }
 
   private boolean isDue(BackupStore repository, BackupCatalog catalog, NodeState nodeState)

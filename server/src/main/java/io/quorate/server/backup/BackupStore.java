@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -86,10 +87,13 @@ public final class BackupStore {
    * The result of {@link #prune}.
    *
    * @param backups the IDs of the deleted backups
+   * @param segments the number of deleted archive segments
+   * @param bytes the total size of the deleted files and segments
    * @param unreadable the IDs of the remaining backups that cannot be read; all objects that they
    *     might need were kept
    */
-  public record Pruned(List<String> backups, int files, long bytes, List<String> unreadable) {}
+  public record Pruned(
+      List<String> backups, int files, int segments, long bytes, List<String> unreadable) {}
 
   BackupStore(Repository repository, ProgressListener progress) {
     this(repository, progress, "");
@@ -111,13 +115,22 @@ public final class BackupStore {
    */
   public static BackupStore open(String location, @Nullable Path keyFile, ProgressListener progress)
       throws IOException {
+    return open(location, keyFile, progress, S3Repository::of);
+  }
+
+  static BackupStore open(
+      String location,
+      @Nullable Path keyFile,
+      ProgressListener progress,
+      Function<String, S3Repository> openBucket)
+      throws IOException {
     if (!location.startsWith("s3://") && OTHER_SCHEME.matcher(location).find()) {
       throw new IllegalArgumentException(
           "\"%s\" is neither a directory nor s3://BUCKET/PREFIX".formatted(location));
     }
     Repository repository =
         location.startsWith("s3://")
-            ? S3Repository.of(location)
+            ? openBucket.apply(location)
             : new FileRepository(Path.of(location));
     return new BackupStore(
         keyFile == null
@@ -588,7 +601,7 @@ public final class BackupStore {
   /**
    * Keeps the latest {@code keep} restorable backups of each active cluster's timeline and all
    * backups that are newer than those, and deletes the rest. Also deletes the uploads of failed
-   * backups.
+   * backups, and the archived segments that no remaining backup needs.
    *
    * @param keep at least 1
    * @param unreadable whether to delete expired backups that cannot be read, for example because

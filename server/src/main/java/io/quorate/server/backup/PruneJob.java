@@ -49,7 +49,7 @@ record PruneJob(
       BackupStore.requireReadable(catalog);
       List<Listed> all = store.list(catalog);
       if (all.isEmpty()) {
-        return new BackupStore.Pruned(List.of(), 0, 0, List.of());
+        return new BackupStore.Pruned(List.of(), 0, 0, 0, List.of());
       }
       Set<CatalogEntry> restorable = entries(all, Listed::isRestorable);
       Set<CatalogEntry> readable = entries(all, listed -> listed.backup() != null);
@@ -110,10 +110,21 @@ record PruneJob(
     List<Listed> remaining = store.list();
     LongSummaryStatistics objects = deleteObjects(remaining);
     store.catalogStore().deleteObsolete();
+    // The position of a backup without a catalog entry is unknown, so it may need any segment.
+    LongSummaryStatistics segments =
+        remaining.stream().anyMatch(listed -> listed.entry() == null)
+            ? new LongSummaryStatistics()
+            : new ArchivePruner(store)
+                .run(
+                    List.copyOf(entries(remaining, _ -> true)),
+                    entries(expired, _ -> true).stream()
+                        .map(CatalogEntry::groupId)
+                        .collect(toSet()));
     return new BackupStore.Pruned(
         expired.stream().map(Listed::id).toList(),
         Math.toIntExact(objects.getCount()),
-        objects.getSum(),
+        Math.toIntExact(segments.getCount()),
+        objects.getSum() + segments.getSum(),
         remaining.stream().filter(listed -> listed.backup() == null).map(Listed::id).toList());
   }
 

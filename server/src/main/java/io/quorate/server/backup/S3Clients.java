@@ -56,7 +56,11 @@ final class S3Clients {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
 
+  private static final int SHORT_ATTEMPTS = 2;
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
+
   private static @Nullable S3Client shared;
+  private static @Nullable S3Client sharedWithShortTimeouts;
 
   private final Map<String, String> environment;
   private final Map<String, String> profile;
@@ -78,16 +82,27 @@ final class S3Clients {
    */
   static synchronized S3Client shared() {
     if (shared == null) {
-      Map<String, String> profile =
-          ProfileFile.defaultProfileFile()
-              .profile(System.getenv().getOrDefault("AWS_PROFILE", "default"))
-              .map(found -> found.properties())
-              .orElse(Map.of());
-      shared =
-          new S3Clients(System.getenv(), profile)
-              .create(DefaultCredentialsProvider.builder().build(), READ_TIMEOUT);
+      shared = fromEnvironment(READ_TIMEOUT, ATTEMPTS);
     }
     return shared;
+  }
+
+  /** Returns a client like {@link #shared} that gives up on a request within seconds. */
+  static synchronized S3Client sharedWithShortTimeouts() {
+    if (sharedWithShortTimeouts == null) {
+      sharedWithShortTimeouts = fromEnvironment(SHORT_TIMEOUT, SHORT_ATTEMPTS);
+    }
+    return sharedWithShortTimeouts;
+  }
+
+  private static S3Client fromEnvironment(Duration readTimeout, int attempts) {
+    Map<String, String> profile =
+        ProfileFile.defaultProfileFile()
+            .profile(System.getenv().getOrDefault("AWS_PROFILE", "default"))
+            .map(found -> found.properties())
+            .orElse(Map.of());
+    return new S3Clients(System.getenv(), profile)
+        .create(DefaultCredentialsProvider.builder().build(), readTimeout, attempts);
   }
 
   /**
@@ -96,6 +111,10 @@ final class S3Clients {
    * @param readTimeout how long a response may stall before the request is retried
    */
   S3Client create(AwsCredentialsProvider credentials, Duration readTimeout) {
+    return create(credentials, readTimeout, ATTEMPTS);
+  }
+
+  private S3Client create(AwsCredentialsProvider credentials, Duration readTimeout, int attempts) {
     var http =
         Apache5HttpClient.builder()
             .connectionTimeout(CONNECT_TIMEOUT)
@@ -118,7 +137,9 @@ final class S3Clients {
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
             .overrideConfiguration(
-                all -> all.retryStrategy(retries()).addExecutionInterceptor(new BeforeAttempt()));
+                all ->
+                    all.retryStrategy(retries(attempts))
+                        .addExecutionInterceptor(new BeforeAttempt()));
     Optional<Setting> endpoint = setting("endpoint_url", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
     if (endpoint.isPresent()) {
       return client.endpointOverride(uri(endpoint.get())).forcePathStyle(true).build();
@@ -185,15 +206,15 @@ final class S3Clients {
   }
 
   /**
-   * Returns a strategy that retries for 6 to 12 seconds, because the SDK's default gives up within
-   * a second.
+   * Returns a strategy whose six attempts take 6 to 12 seconds, because the SDK's default gives up
+   * within a second.
    */
-  private static RetryStrategy retries() {
+  private static RetryStrategy retries(int attempts) {
     BackoffStrategy backoff =
         BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(400), Duration.ofSeconds(10));
     return DefaultRetryStrategy.standardStrategyBuilder()
         .useClientDefaults(false)
-        .maxAttempts(ATTEMPTS)
+        .maxAttempts(attempts)
         .backoffStrategy(backoff)
         .circuitBreakerEnabled(false)
         .retryOnException(S3Clients::isTransient)

@@ -79,6 +79,7 @@ final class S3Repository implements Repository {
    */
   record Uploads(long partBytes, Duration partTimeout) {
     static final Uploads DEFAULT = new Uploads(8 << 20, Duration.ofMinutes(5));
+    static final Uploads SHORT = new Uploads(8 << 20, Duration.ofSeconds(20));
   }
 
   /**
@@ -104,6 +105,14 @@ final class S3Repository implements Repository {
   /** Opens {@code s3://BUCKET/PREFIX} with this process's AWS configuration. */
   static S3Repository of(String location) {
     return new S3Repository(location, S3Clients.shared(), Uploads.DEFAULT);
+  }
+
+  /**
+   * Opens a repository like {@link #of}, for small objects and a caller that retries. A request to
+   * a server that does not respond fails within seconds.
+   */
+  static S3Repository withShortTimeouts(String location) {
+    return new S3Repository(location, S3Clients.sharedWithShortTimeouts(), Uploads.SHORT);
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.quorate.server.config;
 
 import static io.quorate.server.config.SecuritySettings.*;
 import static io.quorate.server.config.SettingCatalog.*;
+import static io.quorate.server.config.SettingCatalog.BACKUP_ARCHIVE;
+import static io.quorate.server.config.SettingCatalog.BACKUP_REPOSITORY;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -37,6 +39,15 @@ final class ConfigValidator {
     validator.checkReplicas();
     validator.checkRaft();
     validator.checkSizes();
+    validator.checkArchive();
+  }
+
+  private void checkArchive() {
+    if (areResolved(BACKUP_ARCHIVE, BACKUP_REPOSITORY)
+        && get(BACKUP_ARCHIVE)
+        && get(BACKUP_REPOSITORY).isEmpty()) {
+      addProblem(BACKUP_ARCHIVE, "requires backup.repository, a directory or s3://BUCKET/PREFIX");
+    }
   }
 
   private void checkAddresses() {

@@ -199,13 +199,14 @@ public record NodeConfig(
   public record Session(Duration ttl) {}
 
   /**
-   * The settings of scheduled backups.
+   * The settings of scheduled backups and of the continuous archive.
    *
    * @param repository the backup repository; an empty string disables scheduled backups
    * @param retention the number of scheduled backups to retain; 0 disables pruning
    * @param bytesPerSecond the rate limit; 0 means no limit
    * @param keyFile the file with the encryption key; an empty string disables encryption
    * @param pingUrl the URL to request after each successful backup, or an empty string
+   * @param archive whether the log is continuously archived to the repository
    */
   public record Backup(
       String repository,
@@ -213,7 +214,9 @@ public record NodeConfig(
       int retention,
       long bytesPerSecond,
       String keyFile,
-      String pingUrl) {
+      String pingUrl,
+      boolean archive,
+      Duration archiveInterval) {
     /** The default rate limit of manual and scheduled backups. */
     public static final int DEFAULT_MIB_PER_SECOND = 64;
   }
@@ -386,7 +389,9 @@ public record NodeConfig(
             settings.get(SettingCatalog.BACKUP_RETENTION),
             settings.get(SettingCatalog.BACKUP_RATE),
             settings.get(SettingCatalog.BACKUP_KEY_FILE),
-            settings.get(SettingCatalog.BACKUP_PING_URL)),
+            settings.get(SettingCatalog.BACKUP_PING_URL),
+            settings.get(SettingCatalog.BACKUP_ARCHIVE),
+            settings.get(SettingCatalog.BACKUP_ARCHIVE_INTERVAL)),
         new Election(
             settings.get(SettingCatalog.LEADER_TRANSFER_TIMEOUT),
             settings.get(SettingCatalog.FAST_FAILOVER),

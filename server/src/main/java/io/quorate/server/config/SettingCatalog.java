@@ -584,6 +584,20 @@ final class SettingCatalog {
           "",
           "An HTTP or HTTPS URL that is requested after each successful backup, so that a monitor"
               + " can raise an alert when the requests stop.");
+  static final Setting<Boolean> BACKUP_ARCHIVE =
+      constant(
+          "backup.archive",
+          SettingTypes.BOOLEAN,
+          false,
+          "Whether the leader continuously archives the log to backup.repository, so that the"
+              + " cluster can be restored to any point in time. Set it on all nodes.");
+  static final Setting<Duration> BACKUP_ARCHIVE_INTERVAL =
+      constant(
+          "backup.archive_interval",
+          duration(ms(100), hours(1)),
+          seconds(1),
+          "How often new log entries are archived. If all nodes are lost, a restore lacks about"
+              + " this much time of writes.");
   static final Setting<Duration> LEADER_TRANSFER_TIMEOUT =
       constant(
           "election.transfer_timeout",

@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.ReplicaStatus;
@@ -423,6 +424,32 @@ public final class Metrics implements AutoCloseable {
         "quorate.backup.failures",
         "Failed attempts to create or prune a scheduled backup",
         () -> status.get().getFailures());
+  }
+
+  /** Registers the meters of the continuous archive. */
+  public void archive(Supplier<ArchiveStatus> status, Duration interval) {
+    gauge(
+        "quorate.archive.recovery.point.age.seconds",
+        "Age of the time up to which every acknowledged write can be restored; +Inf if unknown",
+        () -> {
+          ArchiveStatus current = status.get();
+          return current.hasRecoveryPointAgeMs()
+              ? current.getRecoveryPointAgeMs() / 1e3
+              : Double.POSITIVE_INFINITY;
+        });
+    gauge(
+        "quorate.archive.interval.seconds",
+        "Configured time between archive uploads",
+        () -> interval.toMillis() / 1e3);
+    counter(
+        "quorate.archive.failures",
+        "Failed attempts to archive log entries",
+        () -> status.get().getFailures());
+    counter("quorate.archive.gaps", "Gaps found in the archive", () -> status.get().getGaps());
+    counter(
+        "quorate.archive.written.bytes",
+        "Bytes written to the archive",
+        () -> status.get().getBytes());
   }
 
   /** Returns all meters in the Prometheus text format. */

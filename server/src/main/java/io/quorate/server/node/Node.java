@@ -7,6 +7,7 @@ import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.backup.Archiver;
 import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
@@ -56,6 +57,7 @@ import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -99,6 +101,7 @@ public final class Node implements ServerNode {
   private final NodeServingState serving;
   private final NodeAdmin admin;
   private final BackupScheduler backups;
+  private final Archiver archiver;
   private volatile @Nullable FailoverJitWarmup warmUp;
 
   @GuardedBy("this")
@@ -174,6 +177,13 @@ public final class Node implements ServerNode {
               admin.configurator::configure,
               admin::promote);
       this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
+      this.archiver =
+          new Archiver(
+              config.backup(),
+              profile.name(),
+              () -> serving.member().map(Group::archiveSource),
+              backups,
+              InstantSource.system());
     } catch (IOException | RuntimeException e) {
       // Release the data directory, so that an embedding application can try again.
       resources.close();
@@ -254,6 +264,7 @@ public final class Node implements ServerNode {
                     .filter(cause -> serving.member().filter(Group::hasLeaderAndPeers).isEmpty())
                     .ifPresent(this::haltPersistently)));
     resources.add(backups).start();
+    resources.add(archiver).start();
     if (config.election().warmUp()) {
       warmUp = resources.add(FailoverJitWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
     }
@@ -281,6 +292,7 @@ public final class Node implements ServerNode {
             admin.rollbacks,
             checkpoints::bytesSent,
             backups::status,
+            archiver,
             new LongAdder(),
             this::retire);
     GroupLifecycle lifecycle =

@@ -142,7 +142,7 @@ class BackupSchedulerPollTest {
 
   private BackupScheduler scheduler(String reportUrl) {
     return new BackupScheduler(
-        new NodeConfig.Backup("repository", INTERVAL, 1, 0, "", reportUrl),
+        new NodeConfig.Backup("repository", INTERVAL, 1, 0, "", reportUrl, false, Duration.ZERO),
         () -> Optional.of(new BackupScheduler.NodeState(node.asSource(), group, 0)),
         new BackupScheduler.Environment() {
           @Override

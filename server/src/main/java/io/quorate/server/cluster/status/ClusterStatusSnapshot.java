@@ -297,6 +297,7 @@ record ClusterStatusSnapshot(
         .ifPresent(settings -> status.setReplication(settings.toBuilder().setPrimary(primary())));
     leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
     BackupSummary.addTo(status, statuses.values());
+    ArchiveSummary.addTo(status, statuses.values());
     List<MirrorStatus> mirrors =
         MirrorReports.merge(
             statuses.values().stream().flatMap(node -> node.getMirrorsList().stream()).toList());

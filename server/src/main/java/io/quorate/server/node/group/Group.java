@@ -10,6 +10,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
+import io.quorate.server.backup.ArchiveSource;
 import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
@@ -56,6 +57,7 @@ public final class Group implements AutoCloseable {
   private final ReplicationMonitor monitor;
   private final ClusterManager cluster;
   private final GroupShipping shipping;
+  private final GroupArchiveSource archive;
   private final MemberHealth health;
   private final OverriddenSettingWarnings settingWarnings;
 
@@ -74,6 +76,7 @@ public final class Group implements AutoCloseable {
     this.requests = new RequestPipeline(core);
     this.storage = new GroupStorage(core, requests.indexes);
     this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));
+    this.archive = new GroupArchiveSource(core, requests.reader);
     this.shipping = new GroupShipping(core, requests.reader, cluster.api, monitor.replicas);
     this.health = new MemberHealth(core, requests.reader, cluster.api);
     this.settingWarnings =
@@ -113,6 +116,7 @@ public final class Group implements AutoCloseable {
       core.resources.add(
           new PeriodicTask("quorate-leader-auth", LEADER_AUTH_INTERVAL, this::pollLeaderAuth));
     }
+    archive.start();
     storage.startPurger();
     monitor.start();
     shipping.start();
@@ -210,6 +214,10 @@ public final class Group implements AutoCloseable {
   /** Returns the component that ships the log to mirrors. */
   public LogShipper shipper() {
     return shipping.shipper;
+  }
+
+  public ArchiveSource archiveSource() {
+    return archive;
   }
 
   public ClusterApi clusterApi() {

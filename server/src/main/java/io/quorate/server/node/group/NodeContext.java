@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.server.backup.Archiver;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.config.NodeConfig;
@@ -47,5 +48,6 @@ public record NodeContext(
     RollbackStore rollbacks,
     LongSupplier checkpointBytesSent,
     Supplier<Optional<BackupStatus>> backups,
+    Archiver archiver,
     LongAdder checkpointBytesReceived,
     Consumer<String> onRemoved) {}

@@ -1,0 +1,143 @@
+package io.quorate.server.node.group;
+
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.backup.ArchiveSource;
+import io.quorate.server.backup.Archiver;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.RetainedLog;
+import io.quorate.server.request.read.ReadService;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.transport.peer.GrpcPeerStatusClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Connects a group to the node's {@link Archiver}: it supplies the log, keeps unarchived entries
+ * from being purged, and reports the archive in the status and the metrics.
+ */
+final class GroupArchiveSource implements ArchiveSource {
+  private static final String HOLD = "archive";
+  private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration LEADER_STATUS_INTERVAL = Duration.ofSeconds(1);
+
+  /** How long a follower keeps its own hold, so that the leader's hold can arrive first. */
+  private static final Duration HANDOVER_TIME = Duration.ofSeconds(10);
+
+  private final GroupCoreComponents core;
+  private final ReadService reader;
+  private final Archiver archiver;
+
+  // After start(), only the group's timer thread accesses this field.
+  private Deadline handoverEnd = Deadline.after(HANDOVER_TIME);
+
+  GroupArchiveSource(GroupCoreComponents core, ReadService reader) {
+    this.core = core;
+    this.reader = reader;
+    this.archiver = core.node.archiver();
+    if (core.config.backup().archive()) {
+      core.statusFields.add(status -> status.setArchive(archiver.status()));
+      core.metrics.archive(archiver::status, core.config.backup().archiveInterval());
+    }
+  }
+
+  /** Starts the background tasks. Must be called before the log can be purged. */
+  void start() {
+    if (core.config.backup().archive()) {
+      handoverEnd = Deadline.after(HANDOVER_TIME);
+      updateHold();
+      core.onTick(this::updateHold);
+      core.resources.add(
+          new PeriodicTask("quorate-archive-status", LEADER_STATUS_INTERVAL, this::pollLeader));
+    }
+  }
+
+  /**
+   * Holds the unarchived entries unless another node is responsible for them. This does not run on
+   * the archiver's thread, so the hold lasts even if a request to the repository hangs.
+   */
+  private void updateHold() {
+    if (!core.replicator.leadership().isFollowing()) {
+      handoverEnd = Deadline.after(HANDOVER_TIME);
+    }
+    if (handoverEnd.isPast()) {
+      core.holds.release(HOLD);
+    } else {
+      core.holds.hold(HOLD, archiver.archivedIndex());
+    }
+  }
+
+  private void pollLeader() throws IOException {
+    Leadership leadership = core.replicator.leadership();
+    if (leadership.isFollowing()) {
+      Optional<NodeStatus> leader =
+          new GrpcPeerStatusClient(core.peerConnections)
+              .fetchStatus(leadership.leader(), LEADER_STATUS_INTERVAL)
+              .thenApply(Optional::of)
+              .exceptionally(_ -> Optional.empty())
+              .join();
+      if (leader.isPresent()) {
+        archiver.onLeaderStatus(this, leader.get().getArchive());
+      }
+    }
+  }
+
+  @Override
+  public String groupId() {
+    return core.replicator.origin().groupId();
+  }
+
+  @Override
+  public Path directory() {
+    return core.directory.root();
+  }
+
+  @Override
+  public LocalState state() {
+    return core.state;
+  }
+
+  @Override
+  public RetainedLog log() {
+    return core.replicator.log();
+  }
+
+  @Override
+  public OptionalLong leaderTerm() {
+    Leadership leadership = core.replicator.leadership();
+    return leadership.ready() && !core.witness
+        ? OptionalLong.of(leadership.term())
+        : OptionalLong.empty();
+  }
+
+  @Override
+  public void awaitAcknowledged() throws IOException, InterruptedException {
+    // A tentative write is acknowledged before it is committed, so a read index may not cover it.
+    long tentative =
+        core.replicator.commitPolicy().acknowledgesEarly()
+            ? core.replicator.log().end().index()
+            : 0;
+    Deadline deadline = Deadline.after(CONFIRM_TIMEOUT);
+    try {
+      long confirmed =
+          reader
+              .readIndex(Consistency.LINEARIZABLE, deadline)
+              .get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
+              .index();
+      core.state
+          .awaitApplied(Math.max(confirmed, tentative))
+          .orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
+          .get();
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("the leader cannot confirm its latest writes with a quorum", e);
+    }
+  }
+}
