@@ -25,4 +25,17 @@ for value in first second; do
   curl -fsS http://localhost:8080/kv/get/doc1 | grep "$value"
 done
 ./quorate kv get doc1 --endpoints 127.0.0.1:8078 | grep second
-# LATER: copies to S3
+
+# Using Litestream. The guide's file is accepted as it is. To run without a bucket, the node then archives to a directory.
+cat >litestream.yml <<'END'
+dbs:
+  - path: /data/vectors.needle
+    replicas:
+      - url: s3://bucket/needle/vectors.needle
+END
+./quorate config explain --config litestream.yml --set replication.role=primary | grep "backup.repository.*s3://bucket/needle/vectors.needle"
+sed -i.guide "s|/data/|$PWD/data/|; s|s3://|file://$PWD/|" litestream.yml
+./quorate server --config litestream.yml --set replication.role=primary --set listen.base_port=7700 >litestream.log 2>&1 &
+eventually "./quorate status --endpoints 127.0.0.1:7700 | grep 'archive: recovery point'"
+./quorate kv put doc1 text --endpoints 127.0.0.1:7700
+eventually "./quorate backup log bucket/needle/vectors.needle --key doc1 | grep -i 'put.*doc1'"

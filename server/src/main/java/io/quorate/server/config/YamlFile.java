@@ -45,6 +45,7 @@ final class YamlFile {
     try (YAMLParser parser = YAML.createParser(Files.newBufferedReader(path))) {
       YamlFile file = new YamlFile(path, parser, problems);
       file.readDocument();
+      LitestreamSettings.translate(file.values, problems);
       return file.values;
     } catch (NoSuchFileException e) {
       throw unreadable(path, "no such file");
@@ -102,9 +103,27 @@ final class YamlFile {
       SettingSource source = currentSource();
       switch (parser.nextToken()) {
         case START_OBJECT -> readObject(key + ".");
-        case START_ARRAY -> put(key, readList(key), source);
+        case START_ARRAY -> {
+          if (LitestreamSettings.isListOfObjects(key)) {
+            readObjects(key);
+          } else {
+            put(key, readList(key), source);
+          }
+        }
         case VALUE_NULL -> problems.add(key + ": expected a value, found nothing (" + source + ")");
         default -> put(key, readScalar(key), source);
+      }
+    }
+  }
+
+  /** Reads a list of objects into keys such as {@code dbs[0].path}. */
+  private void readObjects(String key) throws IOException {
+    for (int i = 0; parser.nextToken() != JsonToken.END_ARRAY; i++) {
+      if (parser.currentToken() == JsonToken.START_OBJECT) {
+        readObject(key + "[" + i + "].");
+      } else {
+        problems.add(key + ": expected keys and values in each item (" + currentSource() + ")");
+        parser.skipChildren();
       }
     }
   }
