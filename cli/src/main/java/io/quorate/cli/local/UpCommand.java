@@ -59,6 +59,8 @@ public final class UpCommand extends Subcommand {
   private static final Pattern PER_NODE_SETTINGS =
       Pattern.compile("node\\.(name|data_dir|role|intended)|listen\\..*port");
 
+  private static final Set<String> SHARED_PATHS = Set.of("backup.repository", "backup.key_file");
+
   /**
    * Matches the settings that {@code quorate up} derives from the cluster's list of nodes. Users
    * may not override these settings, because a node that lost its data could then bootstrap a
@@ -158,6 +160,7 @@ public final class UpCommand extends Subcommand {
     if (restore == null && !selector.isDefault()) throw usage(selector + " requires --restore");
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
+    settings.replaceAll(UpCommand::withAbsolutePath);
     LocalCluster cluster;
     try (var _ = ClusterLock.acquire(root().dataDirectory())) {
       cluster = configure();
@@ -381,5 +384,12 @@ public final class UpCommand extends Subcommand {
           "the cluster in %s was created with %s %d, not %d; use --data DIR to start another cluster in a different directory"
               .formatted(root().dataDirectory(), option, actual, requested));
     }
+  }
+
+  /** Resolves a path that all nodes share, because each node has its own working directory. */
+  private static String withAbsolutePath(String key, String value) {
+    return SHARED_PATHS.contains(key) && !value.isEmpty() && !value.contains(":/")
+        ? Path.of(value).toAbsolutePath().normalize().toString()
+        : value;
   }
 }
