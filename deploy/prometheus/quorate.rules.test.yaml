@@ -86,6 +86,47 @@ tests:
               description: quorate status shows the latest backup and any errors.
   - interval: 1m
     input_series:
+      # n1 has just started and knows no recovery point. The repository fails after 10 minutes, which leads to a gap.
+      - series: 'quorate_archive_recovery_point_age_seconds{cluster="c", node="n1"}'
+        values: 'Inf+0x200'
+      - series: 'quorate_archive_recovery_point_age_seconds{cluster="c", node="n2"}'
+        values: '1+0x10 61+60x9 1+0x180'
+      - series: 'quorate_archive_interval_seconds{cluster="c", node="n2"}'
+        values: '1+0x200'
+      - series: 'quorate_archive_gaps_total{cluster="c", node="n2"}'
+        values: '0+0x20 1+0x180'
+      # The only node of this cluster found a gap while it was starting.
+      - series: 'quorate_archive_gaps_total{cluster="d", node="n1"}'
+        values: '_x30 1+0x170'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorateRecoveryPointStale
+      - eval_time: 10m
+        alertname: QuorateArchiveGap
+      - eval_time: 15m
+        alertname: QuorateRecoveryPointStale
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c}
+            exp_annotations:
+              summary: Recent writes of c cannot be restored from the archive
+              description: quorate status shows the recovery point and why it is not advancing.
+      - eval_time: 35m
+        alertname: QuorateRecoveryPointStale
+      - eval_time: 35m
+        alertname: QuorateArchiveGap
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c}
+            exp_annotations:
+              summary: The archive of c has a gap
+              description: quorate backup list shows which times can be restored.
+          - exp_labels: {severity: warning, cluster: d}
+            exp_annotations:
+              summary: The archive of d has a gap
+              description: quorate backup list shows which times can be restored.
+      - eval_time: 180m
+        alertname: QuorateArchiveGap
+  - interval: 1m
+    input_series:
       # The certificate of n1 is valid for a year and has 20 days left. That of n2 is valid for a day and has 20 hours left.
       - series: 'quorate_tls_certificate_expiry_timestamp_seconds{cluster="c", node="n1", purpose="server"}'
         values: '1728000+0x20'

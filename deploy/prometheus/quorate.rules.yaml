@@ -56,6 +56,23 @@ groups:
         annotations:
           summary: "A scheduled backup failed on {{ $labels.node }}"
           description: "See quorate status or the node's log for the error."
+      - alert: QuorateRecoveryPointStale
+        # Only nodes with backup.archive report these metrics. The age is +Inf until a recovery point is known.
+        expr: min by (cluster) (quorate_archive_recovery_point_age_seconds) > 60 + 2 * max by (cluster) (quorate_archive_interval_seconds)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Recent writes of {{ $labels.cluster }} cannot be restored from the archive"
+          description: "quorate status shows the recovery point and why it is not advancing."
+      - alert: QuorateArchiveGap
+        # The second term catches a gap that a node found before its first scrape.
+        expr: |
+          sum by (cluster) (increase(quorate_archive_gaps_total[2h])) > 0
+          or sum by (cluster) (quorate_archive_gaps_total unless quorate_archive_gaps_total offset 2h) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.cluster }} has a gap"
+          description: "quorate backup list shows which times can be restored."
       - alert: QuorateCertificateExpiring
         # Fires during the last 30 days, or during the last third of a shorter lifetime.
         expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < clamp_max(quorate_tls_certificate_lifetime_seconds / 3, 30 * 86400)

@@ -24,6 +24,7 @@ import java.util.Optional;
  *     uses plain consensus
  * @param replication the state of replication from the leader to the other nodes
  * @param backup the state of scheduled backups; empty if no reachable node has a backup schedule
+ * @param archive the state of the continuous archive; empty if it is off on all reachable nodes
  * @param nodes the status of each member; empty if the status comes from a file-based replica, or
  *     from a mirror that cannot reach the cluster
  * @param mirrors the mirrors that follow a member, directly or through other mirrors
@@ -41,6 +42,7 @@ public record ClusterStatus(
     Optional<WriteQuorum> writeQuorum,
     ReplicationStatus replication,
     Optional<Backup> backup,
+    Optional<ArchiveStatus> archive,
     List<NodeStatus> nodes,
     List<MirrorStatus> mirrors) {
   /**
@@ -58,6 +60,7 @@ public record ClusterStatus(
    * @param writeQuorum the write quorum of async, semi-sync or sync replication
    * @param replication the state of replication from the leader to the other nodes
    * @param backup the state of scheduled backups
+   * @param archive the state of the continuous archive
    * @param nodes the status of each member
    * @param mirrors the status of each mirror
    */

@@ -33,6 +33,7 @@ final class StatusJson {
         .add("replication", status.writeQuorum().map(StatusJson::writeQuorum))
         .add("at_risk", health.unreplicated().map(StatusJson::unreplicated))
         .add("backup", status.backup().map(StatusJson::backup))
+        .add("archive", status.archive().map(ArchiveReport::json))
         .add("nodes", status.nodes().stream().map(node -> node(status, node)).toList())
         .add("mirrors", TopologyTree.mirrors(status).stream().map(MirrorFormatter::json).toList());
   }

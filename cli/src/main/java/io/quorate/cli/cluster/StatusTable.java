@@ -215,6 +215,7 @@ final class StatusTable {
         .ifPresent(risk -> text.append(unreplicated(status.leader().orElse("the leader"), risk)));
     SecuritySummary.of(status.nodes()).ifPresent(line -> text.append(line).append('\n'));
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
+    status.archive().map(ArchiveReport::text).ifPresent(text::append);
     status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {
       node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));

@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.ArchiveStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
 import io.quorate.client.MirrorStatus;
@@ -56,6 +57,7 @@ public final class StatusDecoder {
             : Optional.empty(),
         replication(status, nodes),
         status.hasBackup() ? Optional.of(backup(status.getBackup())) : Optional.empty(),
+        status.hasArchive() ? Optional.of(archive(status.getArchive())) : Optional.empty(),
         nodes,
         status.getMirrorsList().stream().map(StatusDecoder::mirror).toList());
   }
@@ -103,6 +105,24 @@ public final class StatusDecoder {
         quorum.getDesiredMembers(),
         text(quorum.getPrimary()),
         quorum.getAutoFailover());
+  }
+
+  private static ArchiveStatus archive(io.quorate.proto.v1.ArchiveStatus archive) {
+    return new ArchiveStatus(
+        archive.getRepository(),
+        text(archive.getWriter()),
+        archive.hasRecoveryPointMs()
+            ? Optional.of(
+                new ArchiveStatus.RecoveryPoint(
+                    archive.getRecoveryPointIndex(),
+                    Instant.ofEpochMilli(archive.getRecoveryPointMs()),
+                    Duration.ofMillis(archive.getRecoveryPointAgeMs())))
+            : Optional.empty(),
+        text(archive.getError()),
+        archive.getFailures(),
+        archive.getGaps(),
+        text(archive.getLastGap()),
+        archive.getBytes());
   }
 
   private static ClusterStatus.Backup backup(BackupStatus backup) {
