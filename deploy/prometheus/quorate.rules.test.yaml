@@ -157,3 +157,33 @@ tests:
             exp_annotations:
               summary: n1 has rejected its TLS files
               description: Run quorate status to see the reason. Do not restart the node until the files are fixed.
+  - interval: 1m
+    input_series:
+      # m1 loses contact with the leader after 5 minutes. m2 needs a full sync every 5 minutes. f1 is a file-based replica.
+      - series: 'quorate_mirror_staleness_seconds{cluster="c", node="m1"}'
+        values: '0.1+0x4 60+60x55'
+      - series: 'quorate_mirror_staleness_seconds{cluster="c", node="m2"}'
+        values: '0.2+0x60'
+      - series: 'quorate_mirror_full_syncs_total{cluster="c", node="m1"}'
+        values: '1+0x60'
+      - series: 'quorate_mirror_full_syncs_total{cluster="c", node="m2"}'
+        values: '0+0.2x60'
+      - series: 'quorate_mirror_full_syncs_total{cluster="c", node="f1"}'
+        values: '0+1x60'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: QuorateMirrorStale
+      - eval_time: 7m
+        alertname: QuorateMirrorStale
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: m1}
+            exp_annotations:
+              summary: Mirror m1 is stale
+              description: Run quorate mirror list to see the reason and the lag at each hop.
+      - eval_time: 30m
+        alertname: QuorateMirrorResyncing
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: m2}
+            exp_annotations:
+              summary: Mirror m2 keeps needing a full sync
+              description: The mirror's log gives the reason for each full sync.

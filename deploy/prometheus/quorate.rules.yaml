@@ -21,6 +21,21 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is disconnected"
           description: "The replica and the leader have had no contact for replication.replica_timeout."
+      - alert: QuorateMirrorStale
+        # The staleness is measured from the leader, and is +Inf until a leader has confirmed the data.
+        expr: max by (cluster, node) (quorate_mirror_staleness_seconds) > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.node }} is stale"
+          description: "Run quorate mirror list to see the reason and the lag at each hop."
+      - alert: QuorateMirrorResyncing
+        # A file-based replica has no staleness metric, and replaces its data at every reload.
+        expr: max by (cluster, node) (increase(quorate_mirror_full_syncs_total[1h]) and quorate_mirror_staleness_seconds) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.node }} keeps needing a full sync"
+          description: "The mirror's log gives the reason for each full sync."
       - alert: QuorateDataDivergent
         expr: max by (cluster, node) (quorate_data_divergent) > 0
         labels: {severity: critical}

@@ -107,7 +107,8 @@ public final class MetricTable {
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
       metrics.mirror(MirrorStatus::getDefaultInstance, true);
-      metrics.logShipping(() -> 0, () -> 0);
+      metrics.logShipping(
+          () -> 0, () -> 0, () -> List.of(MirrorStatus.newBuilder().setLagMs(0).build()));
       metrics.snapshots(() -> 0, () -> 0, () -> 0);
       metrics.archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
       metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));

@@ -70,6 +70,7 @@ public final class Metrics implements AutoCloseable {
   private final DistributionSummary entryBytes;
   private volatile Runnable refresh = () -> {};
   private volatile Runnable refreshRoundTrips = () -> {};
+  private volatile Runnable refreshMirrors = () -> {};
 
   /**
    * Strong references to the objects that the meters read. Micrometer holds only weak references to
@@ -390,8 +391,27 @@ public final class Metrics implements AutoCloseable {
         () -> status.get().getBytesReceived());
   }
 
-  /** Registers the meters for the mirrors that follow this node directly. */
-  public void logShipping(LongSupplier bytesSent, IntSupplier connected) {
+  /**
+   * Registers the meters for the mirrors that follow this node.
+   *
+   * @param below supplies the status of the mirrors below this node, at any depth
+   */
+  public void logShipping(
+      LongSupplier bytesSent, IntSupplier connected, Supplier<List<MirrorStatus>> below) {
+    MultiGauge lag =
+        MultiGauge.builder("quorate.shipping.lag.seconds")
+            .description("Time by which a mirror below this node trails its own upstream")
+            .register(registry);
+    refreshMirrors =
+        () ->
+            lag.register(
+                below.get().stream()
+                    .filter(MirrorStatus::hasLagMs)
+                    .map(
+                        it ->
+                            MultiGauge.Row.of(Tags.of("mirror", it.getName()), it.getLagMs() / 1e3))
+                    .toList(),
+                true);
     counter("quorate.shipping.sent.bytes", "Log bytes sent to mirrors", bytesSent);
     gauge(
         "quorate.shipping.connected.mirrors",
@@ -456,6 +476,7 @@ public final class Metrics implements AutoCloseable {
   public String scrape() {
     refresh.run();
     refreshRoundTrips.run();
+    refreshMirrors.run();
     return registry.scrape();
   }
 

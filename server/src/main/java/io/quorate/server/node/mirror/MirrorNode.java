@@ -291,7 +291,8 @@ public final class MirrorNode implements ServerNode {
     metrics.openViews(() -> state.local().query(Engine::openViews).orElse(0));
     metrics.logShipping(
         this::bytesSent,
-        () -> Optional.ofNullable(shipper).map(LogShipper::connectedMirrors).orElse(0));
+        () -> Optional.ofNullable(shipper).map(LogShipper::connectedMirrors).orElse(0),
+        descendants::mirrors);
     metrics.accessControl(authorizer.denials(), authorizer.audit()::dropped);
   }
 
