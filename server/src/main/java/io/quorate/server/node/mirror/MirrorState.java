@@ -99,7 +99,7 @@ final class MirrorState implements AutoCloseable {
     this.directory = dataDirectory.mirrorDirectory();
     this.generations = new StateDirectory(directory.state());
     this.replaced = resources.add(new ReplacedEngines(generations));
-    this.recordFile = directory.root().resolve("mirror.json");
+    this.recordFile = dataDirectory.mirrorRecord();
     this.disk = disk;
     DurableFiles.createDirectories(directory.root());
     this.record = MirrorRecord.read(recordFile);

@@ -236,10 +236,8 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
   @Override
   public Topology current() {
     Topology upstream = source.get().topology();
-    // The upstream's list is used for other branches only, because this node knows its own better.
     var mirrors = new TreeMap<String, TopologyNode>();
     upstream.getMirrorsList().forEach(node -> mirrors.put(node.getId(), node));
-    descendants.mirrors().forEach(mirror -> mirrors.remove(mirror.getNodeId()));
     descendants.topology().forEach(node -> mirrors.put(node.getId(), node));
     mirrors.put(nodeId, MirrorReports.toTopologyNode(mirror()));
     return upstream.toBuilder()

@@ -48,7 +48,10 @@ final class UpstreamSession {
   private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(50);
   private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofMillis(200);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-  private static final int READ_INDEX_TIMEOUT_MS = 1_500;
+  private static final String NO_LEADER = "the upstream has lost contact with the leader";
+
+  /** The time limit of a poll. It is long, because the reply waits behind any backlog. */
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
   private record Request(long sentNanos, CompletableFuture<ConfirmedReadIndex> result) {}
 
@@ -68,7 +71,7 @@ final class UpstreamSession {
   /** The time until which the upstream counts as connected to a leader. */
   private volatile Deadline freshUntil = Deadline.after(STALE_AFTER);
 
-  private volatile String lastError = "the upstream has not responded";
+  private volatile String lastError = NO_LEADER;
 
   // Only the mirror's thread accesses the following fields.
   private TailEnd end = TailEnd.getDefaultInstance();
@@ -129,7 +132,7 @@ final class UpstreamSession {
     } catch (ShippingException e) {
       end = e.end();
     } catch (RequestException e) {
-      end = unavailable(e.error().getMessage()).end();
+      end = unavailable(reword(e.error().getMessage())).end();
     } finally {
       stream = null;
       var ended = RequestException.unavailable("the connection to " + address + " has ended");
@@ -143,7 +146,8 @@ final class UpstreamSession {
 
   private void handle(TailResponse response) throws ShippingException, IOException {
     if (response.hasEnd()) {
-      throw new ShippingException(response.getEnd());
+      TailEnd sent = response.getEnd();
+      throw new ShippingException(sent.toBuilder().setMessage(reword(sent.getMessage())).build());
     } else if (response.hasUpstream()) {
       info = response.getUpstream();
       if (followed) {
@@ -224,7 +228,7 @@ final class UpstreamSession {
       freshUntil = freshUntil.orLater(Deadline.after(STALE_AFTER.minus(age)));
       selector.onHealthy(address);
     }
-    lastError = "the upstream has lost contact with the leader";
+    lastError = NO_LEADER;
     request.result().complete(point);
   }
 
@@ -235,7 +239,7 @@ final class UpstreamSession {
     }
     if (poll.isDone() && nextPoll.isPast()) {
       nextPoll = Deadline.after(POLL_INTERVAL);
-      poll = readIndex(Consistency.EVENTUAL);
+      poll = request(pollLevel(), POLL_TIMEOUT);
     }
     long index = state.applied().index();
     Duration interval = index == reportedIndex ? MAX_PROGRESS_INTERVAL : MIN_PROGRESS_INTERVAL;
@@ -258,8 +262,27 @@ final class UpstreamSession {
     }
   }
 
+  /**
+   * Returns the cheapest level that keeps the confirmation fresh. A leader with long election
+   * timeouts rarely confirms its leadership unless a member asks it to.
+   */
+  private Consistency pollLevel() {
+    boolean aging = freshUntil.remaining().compareTo(STALE_AFTER.dividedBy(2)) < 0;
+    return aging && info.getPathCount() == 1 && UpstreamSelector.startsAtMember(info)
+        ? Consistency.LINEARIZABLE
+        : Consistency.EVENTUAL;
+  }
+
   /** Requests a read index. The future fails if the upstream has none, or if the stream ends. */
   CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level) {
+    // Fail at once while the polls get no confirmation, so that the client learns the reason.
+    return confirmationProblem()
+        .map(RequestException::unavailable)
+        .map(CompletableFuture::<ConfirmedReadIndex>failedFuture)
+        .orElseGet(() -> request(level, Deadline.DEFAULT));
+  }
+
+  private CompletableFuture<ConfirmedReadIndex> request(Consistency level, Duration timeout) {
     long id = nextId.incrementAndGet();
     var request = new Request(System.nanoTime(), new CompletableFuture<>());
     // Register the request first, so that a stream that is ending fails it.
@@ -274,7 +297,7 @@ final class UpstreamSession {
         TailReadIndexRequest.newBuilder()
             .setId(id)
             .setConsistency(level)
-            .setTimeoutMs(READ_INDEX_TIMEOUT_MS);
+            .setTimeoutMs(Math.toIntExact(timeout.toMillis()));
     tail.send(TailRequest.newBuilder().setReadIndex(message).build());
     return request.result();
   }
@@ -311,6 +334,11 @@ final class UpstreamSession {
   /** Returns the better upstream for which this mirror has ended the stream, if there is one. */
   Optional<String> switchTarget() {
     return Optional.ofNullable(switchTarget);
+  }
+
+  /** Adapts a message of the upstream, in which "this node" would be mistaken for the mirror. */
+  private static String reword(String message) {
+    return message.replace("this node", "the upstream");
   }
 
   private static ShippingException unavailable(String message) {

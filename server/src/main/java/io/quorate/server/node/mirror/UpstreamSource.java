@@ -144,7 +144,7 @@ final class UpstreamSource implements MirrorSource {
       } catch (UnknownEntryVersionException e) {
         halt(e);
         return;
-      } catch (IOException | StorageException e) {
+      } catch (IOException | RuntimeException e) {
         onStorageFailure(e);
       }
       if (preferred.isEmpty() || !activity.state().equals(MirrorReports.FOLLOWING)) {
@@ -160,7 +160,7 @@ final class UpstreamSource implements MirrorSource {
    * for a while or has provided a snapshot.
    *
    * @param preferred the addresses to try first
-   * @return the addresses to try first next time, without a delay
+   * @return the addresses to try first next time
    */
   private List<String> connect(List<String> preferred) throws IOException {
     var problems = new LinkedHashMap<String, String>();
@@ -203,14 +203,15 @@ final class UpstreamSource implements MirrorSource {
   }
 
   private void showDisconnected(Map<String, String> problems) {
+    String reason =
+        problems.entrySet().stream()
+            .map(problem -> "cannot follow " + problem.getKey() + ": " + problem.getValue())
+            .collect(Collectors.joining("; "));
     activity =
-        new Activity(
-            state.unusableReason().isPresent()
-                ? MirrorStatusReporter.DIVERGED
-                : MirrorStatusReporter.DISCONNECTED,
-            problems.entrySet().stream()
-                .map(problem -> "cannot follow " + problem.getKey() + ": " + problem.getValue())
-                .collect(Collectors.joining("; ")));
+        state
+            .unusableReason()
+            .map(cause -> new Activity(MirrorStatusReporter.DIVERGED, cause + "; " + reason))
+            .orElse(new Activity(MirrorStatusReporter.DISCONNECTED, reason));
   }
 
   /** Runs whenever an upstream that sends the log to this mirror has described itself. */
@@ -232,7 +233,10 @@ final class UpstreamSource implements MirrorSource {
     if (!closed) {
       LOG.warn("stopped following {} at {}: {}", address, state.applied(), end.getMessage());
     }
-    return List.of();
+    // An upstream that has just failed may be unresponsive, so try the others before it.
+    return context.config().mirror().upstreams().stream()
+        .filter(it -> !it.equals(address))
+        .toList();
   }
 
   /** Replaces the data with a snapshot. Returns the reason if that fails. */
@@ -284,7 +288,7 @@ final class UpstreamSource implements MirrorSource {
 
   private void onStorageFailure(Exception failure) {
     session = null;
-    String reason = "cannot store log entries: " + failure.getMessage();
+    String reason = "cannot store log entries: " + failure;
     activity = new Activity(MirrorStatusReporter.DISCONNECTED, reason);
     logOnce("storage", reason);
     if (failure instanceof StorageFullException) {

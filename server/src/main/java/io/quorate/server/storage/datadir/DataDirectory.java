@@ -549,6 +549,11 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return new GroupDirectory(root.resolve("mirror"));
   }
 
+  /** Returns the file that a mirror creates before it stores any data. */
+  public Path mirrorRecord() {
+    return mirrorDirectory().root().resolve("mirror.json");
+  }
+
   /** Throws {@link StartupException} if a mirror is about to start on a member's data. */
   public void requireNoMemberData() {
     if (enteredGroup().isPresent()) {
@@ -560,7 +565,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   /** Throws {@link StartupException} if a member is about to start on a mirror's data. */
   public void requireNoMirrorData() {
-    if (enteredGroup().isEmpty() && Files.exists(mirrorDirectory().root())) {
+    if (enteredGroup().isEmpty() && Files.exists(mirrorRecord())) {
       throw StartupException.misconfigured(
           "data directory %s belongs to a mirror, but neither mirror.upstreams nor mirror.repository is set; restore that setting, or give the member an empty node.data_dir. To make a new cluster from a mirror, run `quorate mirror promote`"
               .formatted(root));

@@ -187,7 +187,8 @@ public final class LogShippingClient implements CheckpointDownloadClient {
       return cause == null
           ? GrpcErrorMapper.fromStatus(status.asException(trailers))
           : RequestException.unavailable(
-              Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
+              Objects.requireNonNullElse(cause.getMessage(), cause.toString())
+                  .replaceFirst("^finishConnect.*?: ", ""));
     }
 
     /**
