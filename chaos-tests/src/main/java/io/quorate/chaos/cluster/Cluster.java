@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A cluster of real server processes on this machine. Tests normally use it through {@link
@@ -27,6 +28,7 @@ public final class Cluster implements AutoCloseable {
 
   private final Path directory;
   private final List<ClusterNode> nodes;
+  private final List<ClusterNode> mirrors;
   private final boolean primaryReplica;
   private final List<Pattern> allowedErrors;
   private final ClusterSecurity security;
@@ -43,6 +45,7 @@ public final class Cluster implements AutoCloseable {
   Cluster(
       Path directory,
       List<ClusterNode> nodes,
+      List<ClusterNode> mirrors,
       boolean primaryReplica,
       List<Pattern> allowedErrors,
       ClusterSecurity security) {
@@ -50,6 +53,7 @@ public final class Cluster implements AutoCloseable {
     this.primaryReplica = primaryReplica;
     this.directory = directory;
     this.nodes = List.copyOf(nodes);
+    this.mirrors = List.copyOf(mirrors);
     this.allowedErrors = List.copyOf(allowedErrors);
     this.client = newClient();
     this.poller = new StatusPoller(this::client, this.nodes);
@@ -71,13 +75,44 @@ public final class Cluster implements AutoCloseable {
     return nodes;
   }
 
+  /** Returns the mirrors, which {@link #nodes} and {@link #status()} do not include. */
+  public List<ClusterNode> mirrors() {
+    return mirrors;
+  }
+
+  List<ClusterNode> nodesAndMirrors() {
+    return Stream.concat(nodes.stream(), mirrors.stream()).toList();
+  }
+
+  /** Starts the named mirrors, and blocks until all running mirrors are ready to serve reads. */
+  public void startMirrors(String... names) {
+    Stream.of(names).map(this::node).forEach(ClusterNode::start);
+    awaitMirrorsServing();
+  }
+
+  /** Blocks until every running mirror follows an upstream and is ready to serve reads. */
+  public void awaitMirrorsServing() {
+    var running = mirrors.stream().filter(ClusterNode::isUp).toList();
+    Await.until(
+        "all mirrors are serving",
+        TIMEOUT,
+        () -> {
+          failIfExited();
+          var status = new StatusPoller(this::client, running).poll();
+          return status.size() == running.size()
+              && status.values().stream().allMatch(it -> it.state() == NodeStatus.State.RUNNING);
+        },
+        this::describe);
+  }
+
   /** Returns a node by its 1-based number; node 1 is named {@code n1}. */
   public ClusterNode node(int number) {
     return nodes.get(number - 1);
   }
 
+  /** Returns a member or a mirror by its name. */
   public ClusterNode node(String name) {
-    return nodes.stream()
+    return nodesAndMirrors().stream()
         .filter(node -> node.name().equals(name))
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("no node " + name + " in " + nodes));
@@ -113,7 +148,7 @@ public final class Cluster implements AutoCloseable {
    */
   public void reconnect(boolean tls) {
     security.setTls(tls);
-    nodes.forEach(ClusterNode::reconnect);
+    nodesAndMirrors().forEach(ClusterNode::reconnect);
     recreateClient();
   }
 
@@ -138,7 +173,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns a one-line summary of the status of all nodes. */
   public String describe() {
-    return poller.describe();
+    return new StatusPoller(this::client, nodesAndMirrors()).describe();
   }
 
   /** Returns the leader, blocking until a leader has been elected and is ready to accept writes. */
@@ -242,7 +277,7 @@ public final class Cluster implements AutoCloseable {
   // Fails immediately if a node exited during startup, instead of waiting for the timeout. The
   // reason for the exit is in the node's log.
   private void failIfExited() {
-    for (var node : nodes) {
+    for (var node : nodesAndMirrors()) {
       if (List.of("exited with 1", "exited with 2").contains(node.processState())) {
         throw new AssertionError(node + " " + node.processState() + ":\n" + node.log().tail(20));
       }
@@ -261,7 +296,10 @@ public final class Cluster implements AutoCloseable {
         () -> {
           var data = new HashMap<>(status());
           data.values().removeIf(status -> status.role() == NodeStatus.Role.WITNESS);
-          return new StateDigestCheck<>(data, dataNodes()).areEqual();
+          data.putAll(new StatusPoller(this::client, mirrors).poll());
+          var expected =
+              Stream.concat(dataNodes().stream(), mirrors.stream().filter(ClusterNode::isUp));
+          return new StateDigestCheck<>(data, expected.toList()).areEqual();
         },
         this::describe);
   }
@@ -272,9 +310,11 @@ public final class Cluster implements AutoCloseable {
    */
   public void check() {
     awaitAllServing();
+    awaitMirrorsServing();
     awaitEqualDigests();
-    ResourceLeakCheck.awaitNone(security, nodes.stream().filter(ClusterNode::isUp).toList());
-    for (var node : nodes) {
+    ResourceLeakCheck.awaitNone(
+        security, nodesAndMirrors().stream().filter(ClusterNode::isUp).toList());
+    for (var node : nodesAndMirrors()) {
       node.log().requireNoErrors(node.name(), allowedErrors);
     }
   }
@@ -291,7 +331,7 @@ public final class Cluster implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    nodes.forEach(ClusterNode::shutDown);
+    nodesAndMirrors().forEach(ClusterNode::shutDown);
     cleanups.forEach(Runnable::run);
     cleanups.clear();
   }

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ public final class ClusterBuilder {
   private String heap = "256m";
   private List<String> jvm = List.of();
   private NodePlacement site = NodePlacement.LOOPBACK;
+  private final Map<String, List<String>> mirrors = new LinkedHashMap<>();
   private final Map<String, String> settings = new LinkedHashMap<>();
 
   /**
@@ -76,6 +78,16 @@ public final class ClusterBuilder {
    */
   public ClusterBuilder laterNodes(int count) {
     laterNodes = count;
+    return this;
+  }
+
+  /**
+   * Adds a mirror, which is not started with the cluster; see {@link Cluster#startMirrors}.
+   *
+   * @param upstreams the names of the members or mirrors that it follows, in order of preference
+   */
+  public ClusterBuilder mirror(String mirror, String... upstreams) {
+    mirrors.put(mirror, List.of(upstreams));
     return this;
   }
 
@@ -205,9 +217,48 @@ public final class ClusterBuilder {
               directory,
               locations.get(number - 1),
               String.join(", ", members),
-              security));
+              security,
+              Map.of()));
     }
-    return new Cluster(directory, all, primaryReplica, allowedErrors, security);
+    var mirrorNodes = createMirrors(directory, all, security);
+    return new Cluster(directory, all, mirrorNodes, primaryReplica, allowedErrors, security);
+  }
+
+  private List<ClusterNode> createMirrors(
+      Path directory, List<ClusterNode> members, ClusterSecurity security) {
+    var addresses = new HashMap<String, String>();
+    members.forEach(member -> addresses.put(member.name(), member.address()));
+    var locations = new LinkedHashMap<String, NodePlacement.Location>();
+    for (var mirror : mirrors.keySet()) {
+      var location = site.allocate(addresses.size() + 1);
+      locations.put(mirror, location);
+      addresses.put(mirror, location.host() + ":" + location.basePort());
+    }
+    var created = new ArrayList<ClusterNode>();
+    for (var mirror : locations.entrySet()) {
+      try {
+        if (certificates) {
+          security
+              .certificates()
+              .createMissingMirror(mirror.getKey(), List.of(mirror.getValue().host()));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      var upstreams =
+          Objects.requireNonNull(mirrors.get(mirror.getKey())).stream()
+              .map(addresses::get)
+              .toList();
+      created.add(
+          node(
+              mirror.getKey(),
+              directory,
+              mirror.getValue(),
+              "",
+              security,
+              Map.of("mirror.upstreams", String.join(",", upstreams))));
+    }
+    return created;
   }
 
   private static void createCertificates(
@@ -232,10 +283,12 @@ public final class ClusterBuilder {
       Path directory,
       NodePlacement.Location location,
       String members,
-      ClusterSecurity security) {
+      ClusterSecurity security,
+      Map<String, String> ownSettings) {
     var files = new NodeFiles(directory.resolve(node));
     files.create(node, location, members, preset);
     var nodeSettings = new LinkedHashMap<>(settings);
+    nodeSettings.putAll(ownSettings);
     if (tls) {
       security.certificates().nodeSettings(node).forEach(nodeSettings::putIfAbsent);
     } else if (!site.equals(NodePlacement.LOOPBACK)) {
@@ -304,13 +357,13 @@ public final class ClusterBuilder {
   public static void fail(Cluster cluster, Throwable failure) {
     TestLog.line("FAILED: %s", failure);
     TestLog.line("state: %s", cluster.describe());
-    for (var node : cluster.nodes()) {
+    for (var node : cluster.nodesAndMirrors()) {
       TestLog.line("last lines of %s (%s):", node, node.log().path());
       System.out.println(node.log().tail(TAIL_LINES));
     }
     // Request thread dumps, which show where a hung node is blocked. Each dump goes to the node's
     // log file, which is kept after a failure.
-    cluster.nodes().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
+    cluster.nodesAndMirrors().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
     cluster.close();
   }
 }

@@ -5,16 +5,19 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.quorate.client.Bytes;
+import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import java.time.Duration;
@@ -41,11 +44,28 @@ public final class SingleNodeClient implements AutoCloseable {
   }
 
   public ReadResult get(String key, Consistency consistency, Duration timeout) {
+    return get(key, options(consistency, timeout), timeout);
+  }
+
+  /** Reads a key with bounded staleness. */
+  public ReadResult get(String key, Duration maxStaleness, Duration timeout) {
+    var options = options(Consistency.BOUNDED, timeout).toBuilder();
+    return get(key, options.setMaxStalenessMs((int) maxStaleness.toMillis()).build(), timeout);
+  }
+
+  /** Returns the node's own status. */
+  public NodeStatus status(Duration timeout) {
+    return ClusterGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(timeout)
+        .localStatus(StatusRequest.getDefaultInstance());
+  }
+
+  private ReadResult get(String key, ReadOptions options, Duration timeout) {
     var reply =
         stub(timeout)
             .read(
                 ReadRequest.newBuilder()
-                    .setOptions(options(consistency, timeout))
+                    .setOptions(options)
                     .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(key)))
                     .build());
     var get = reply.getGet();
