@@ -40,6 +40,9 @@ final class ArchiveWriter {
   private volatile TermIndex position;
   private long writtenAtMs;
 
+  /** The latest time up to which the archive is known to be complete, even if no segment says so. */
+  private long confirmedMs;
+
   /** The last position of this node's history that is in the archive. */
   private record End(TermIndex position, boolean readable) {}
 
@@ -167,6 +170,20 @@ final class ArchiveWriter {
         writtenAtMs = last ? completeUntilMs : 0;
       }
       position = cursor.position();
+    }
+    confirmedMs = Math.max(confirmedMs, completeUntilMs);
+  }
+
+  /**
+   * Records how long the cluster has been idle since the last segment. This does not need the state,
+   * which an in-place restore closes, so the abandoned branch can be restored up to that restore.
+   */
+  void writeIdleTime() throws IOException {
+    if (confirmedMs > writtenAtMs) {
+      var empty =
+          LogBatch.newBuilder().setPreviousTerm(position.term()).setPreviousIndex(position.index());
+      archive.append(source.groupId(), empty.build(), confirmedMs);
+      writtenAtMs = confirmedMs;
     }
   }
 }

@@ -175,6 +175,7 @@ public final class Archiver implements AutoCloseable {
   private void finish(ArchiveWriter writer) {
     try {
       requireMounted(writer.store);
+      writer.writeIdleTime();
       writer.write(0, false, progress::onStored);
     } catch (IOException | ShippingException | RuntimeException e) {
       LOG.debug("left the last entries of term {} to the next leader", writer.term, e);

@@ -120,6 +120,27 @@ class ArchiverTest {
   }
 
   @Test
+  void aFormerLeaderRecordsHowLongItWasIdle() throws Exception {
+    node.settle();
+    now = now.plusSeconds(30);
+    assertTrue(node.archiver.archive(false));
+    node.leader = false;
+    assertTrue(node.archiver.archive(false));
+    assertEquals(now.toEpochMilli(), RestorePlanner.of(store()).latest().chain().completeUntilMs());
+  }
+
+  @Test
+  void reclaimsTheTimelineAfterATestRestore() throws Exception {
+    node.settle();
+    RestorePlan earlier = RestorePlanner.of(store()).latest();
+    node.put("second");
+    node.settle();
+    assertTrue(new RestoreJob(store(), earlier.backup()).recordNewCluster("test"));
+    node.put("third");
+    assertCompleteAfterSettling(2, 0);
+  }
+
+  @Test
   void aFollowerRemembersTheLeadersRecoveryPointAndWritesNothing() throws Exception {
     node.settle();
     ArchivingNode follower = start("n2");
