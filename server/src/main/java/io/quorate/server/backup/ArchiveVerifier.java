@@ -52,7 +52,10 @@ final class ArchiveVerifier {
     store.requireKey(catalog);
     // After a test restore of an earlier point, a default restore ignores this cluster's archive
     // until a new backup shows that the cluster is still in use.
-    if (catalog.cluster(writer.source.groupId()).filter(catalog::isReplacedProvisionally).isPresent()) {
+    if (catalog
+        .cluster(writer.source.groupId())
+        .filter(catalog::isReplacedProvisionally)
+        .isPresent()) {
       return new Result(false, Optional.empty());
     }
     List<CatalogEntry> backups = ArchiveWriter.backupsOnHistory(writer.source, store, catalog);

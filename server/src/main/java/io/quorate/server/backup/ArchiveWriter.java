@@ -40,7 +40,9 @@ final class ArchiveWriter {
   private volatile TermIndex position;
   private long writtenAtMs;
 
-  /** The latest time up to which the archive is known to be complete, even if no segment says so. */
+  /**
+   * The latest time up to which the archive is known to be complete, even if no segment says so.
+   */
   private long confirmedMs;
 
   /** The last position of this node's history that is in the archive. */
@@ -175,8 +177,9 @@ final class ArchiveWriter {
   }
 
   /**
-   * Records how long the cluster has been idle since the last segment. This does not need the state,
-   * which an in-place restore closes, so the abandoned branch can be restored up to that restore.
+   * Records how long the cluster has been idle since the last segment. This does not need the
+   * state, which an in-place restore closes, so the abandoned branch can be restored up to that
+   * restore.
    */
   void writeIdleTime() throws IOException {
     if (confirmedMs > writtenAtMs) {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Restores an archive in format 1, with entries of version 8, that a real node wrote. It has puts, a
- * range delete, sessions and a document with a vector. Never regenerate the fixture; add another
+ * Restores an archive in format 1, with entries of version 8, that a real node wrote. It has puts,
+ * a range delete, sessions and a document with a vector. Never regenerate the fixture; add another
  * one for a new format or entry version.
  */
 class ArchiveFormatTest {
