@@ -67,12 +67,18 @@ class ArchiveIT {
                   // Some rounds end while the new leader is still taking over the archive.
                   RecoveryPoint point = loadAndKill(cluster, round == 1 || random.nextInt(5) > 0);
                   verifyRestore(cluster, quorate, point, round);
-                  cluster.nodes().forEach(ClusterNode::start);
-                  cluster.awaitWritable(Cluster.TIMEOUT);
+                  restart(cluster, round % 3 == 0 || round == ROUNDS);
                 }
                 cluster.awaitAllServing();
               });
     }
+  }
+
+  /** Starts all nodes, or only a majority, which is faster and leaves a node with an old log. */
+  private void restart(Cluster cluster, boolean all) {
+    var absent = all ? null : cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+    cluster.nodes().stream().filter(node -> !node.equals(absent)).forEach(ClusterNode::start);
+    cluster.awaitWritable(Cluster.TIMEOUT);
   }
 
   /** Returns the last recovery point that was reported before the nodes died. */
@@ -98,7 +104,7 @@ class ArchiveIT {
             Duration.ofMillis(50 + random.nextInt(700)),
             () -> poll(client).isPresent(),
             cluster::describe);
-        cluster.nodes().parallelStream().forEach(ClusterNode::kill);
+        cluster.nodes().parallelStream().filter(ClusterNode::isRunning).forEach(ClusterNode::kill);
         return Optional.ofNullable(reported).orElseThrow();
       } finally {
         writers.shutdownNow();
