@@ -214,7 +214,7 @@ final class MirrorPromoter implements AutoCloseable {
     if (security.mirrorCertificateWarning().isPresent()) {
       warnings.add(
           "Other nodes cannot join until this node's mirror certificate is replaced with a node"
-              + " certificate (`quorate certs create --node`).");
+              + " certificate (`quorate certs create --renew --node NAME=HOST`).");
     }
     return warnings;
   }
