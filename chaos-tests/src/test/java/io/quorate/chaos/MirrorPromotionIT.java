@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.os.PortAllocator;
-import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Follows the disaster recovery guide on a local cluster with TLS, and kills the mirror twice. */
 @Tag(Tier.PRIMARY)
 class MirrorPromotionIT {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String PROMOTE = "mirror promote m1 --accept-loss -o json";
 
   @TempDir private Path directory;
@@ -28,9 +30,16 @@ class MirrorPromotionIT {
     return new CliRunner(directory).run(line.split(" ", -1));
   }
 
-  private Process start(String line) throws Exception {
-    File log = Files.createTempFile(directory, "output", ".log").toFile();
-    return new CliRunner(directory).start(log, log, line.split(" ", -1));
+  private Process start(String line, Path log) throws IOException {
+    return new CliRunner(directory).start(log.toFile(), log.toFile(), line.split(" ", -1));
+  }
+
+  private static String read(Path log) {
+    try {
+      return Files.readString(log);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @AfterEach
@@ -55,16 +64,13 @@ class MirrorPromotionIT {
     assertEquals("old\n", quorate("kv get k --endpoints " + mirror).expect(0).out());
     quorate("kv put k new --endpoints " + mirror).expect(0);
 
-    quorate("certs create --dir .quorate/tls --renew --node m1=127.0.0.1").expect(0);
+    var log = directory.resolve("rejoined.log");
     var rejoined =
-        start("server --config .quorate/n1/quorate.yaml --set node.data_dir=empty --set members=m1=" + mirror);
+        start("server --config .quorate/n1/quorate.yaml --set node.data_dir=empty --set members=m1=" + mirror, log);
     try {
-      var read = "kv get k --preference secondary --endpoints " + mirror;
-      Await.until(
-          "n1 serves the new cluster's data",
-          Duration.ofSeconds(60),
-          () -> quorate(read).out().equals("new\n"),
-          () -> quorate("status --endpoints " + mirror).toString());
+      Await.until("m1 cannot admit n1", TIMEOUT, () -> read(log).contains("waiting to be admitted"), () -> read(log));
+      quorate("certs create --dir .quorate/tls --renew --node m1=127.0.0.1").expect(0);
+      Await.until("n1 has joined", TIMEOUT, () -> read(log).contains("full sync done"), () -> read(log));
     } finally {
       rejoined.destroyForcibly().waitFor();
     }
@@ -75,7 +81,7 @@ class MirrorPromotionIT {
     var cluster = LocalCluster.open(directory.resolve(".quorate"), Map.of());
     var mirror = cluster.node("m1");
     var process = cluster.process(mirror);
-    var command = start(PROMOTE);
+    var command = start(PROMOTE, directory.resolve("promote.log"));
     while (command.isAlive() && Files.notExists(mirror.data().resolve(file))) {
       LockSupport.parkNanos(100_000);
     }

@@ -145,7 +145,12 @@ public final class TransportSecurity {
 
   private void replace(NodeCertificates next) {
     if (!next.isSameAs(certificates())) {
+      boolean wasMirror = Certificates.isMirror(certificates().peer().certificate());
       certificates = next;
+      if (wasMirror && !Certificates.isMirror(next.peer().certificate())) {
+        // Other nodes would keep treating a promoted mirror as a mirror on existing connections.
+        connections.closeAll();
+      }
       X509Certificate certificate = next.server().certificate();
       LOG.info(
           "reloaded the TLS files; the certificate has serial number {} and expires at {}",

@@ -35,6 +35,15 @@ final class TrustedConnections {
     open.forEach(this::check);
   }
 
+  /** Closes every connection, so that its replacement uses this node's current certificate. */
+  void closeAll() {
+    for (Connection connection : open) {
+      if (open.remove(connection)) {
+        connection.close().run();
+      }
+    }
+  }
+
   private void check(Connection connection) {
     String reason = "its certificate has expired, or its CA is no longer trusted";
     try {
