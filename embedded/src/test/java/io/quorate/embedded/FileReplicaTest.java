@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.backup.RestorePlanner;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.api.RequestException;
 import io.quorate.client.Consistency;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Kv;
@@ -201,5 +205,39 @@ class FileReplicaTest {
     }
     assertReload("409 ", "belongs to the cluster with ID");
     assertServes("three");
+  }
+
+  @Test
+  void appliesOnlyTheNewSegmentsOfAnArchive() throws Exception {
+    var source =
+        startSource(
+            Quorate.embedded()
+                .set("backup.repository", repository().toString())
+                .set("backup.archive", "true")
+                .set("backup.archive_interval", "100ms"));
+    archive(source, "one");
+    var replica = startReplica();
+    assertServes("one");
+    archive(source, "two");
+    var older = files(copy().resolve("log"));
+    archive(source, "three");
+    for (Path segment : files(copy().resolve("log"))) {
+      if (!older.contains(segment)) Files.write(segment, new byte[] {1});
+    }
+    assertReload("200 ", "\"changed\":true", "\"latest\":false", "is damaged");
+    assertServes("two");
+    synchronize();
+    assertReload("200 ", "\"changed\":true", "\"latest\":true");
+    assertServes("three");
+    assertEquals(1, fullCopies(replica));
+  }
+
+  private void archive(EmbeddedNode source, String value) throws IOException {
+    long index = source.client().kv().put("k", value).write().token().index();
+    var store = BackupStore.open(repository().toString(), null, ProgressListener.NONE);
+    soon()
+        .ignoreExceptionsInstanceOf(RequestException.class)
+        .until(() -> RestorePlanner.of(store).latest().target().index() >= index);
+    synchronize();
   }
 }
