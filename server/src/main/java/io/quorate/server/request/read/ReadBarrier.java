@@ -248,6 +248,12 @@ final class ReadBarrier {
       return;
     }
     String position = TermFormat.format(token.getTerm()) + ", index " + token.getIndex();
+    if (token.getEpoch() > view.epoch()) {
+      // The token's write is not lost. It is this node's entry at that index that was discarded.
+      throw RequestException.unavailable(
+          "the token (%s) is from a later epoch than this node's data; try another node"
+              .formatted(position));
+    }
     throw RequestException.of(
         ErrorCode.WRITE_LOST,
         Outcome.NOT_APPLIED,

@@ -1,5 +1,6 @@
 package io.quorate.server.request.read;
 
+import io.quorate.cluster.TermHistory;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -437,6 +438,12 @@ class ReadServiceTest {
   void reportsALostWriteForATokenOutsideTheHistory() {
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(1, 3, 10))).getCode());
     assertEquals(ErrorCode.WRITE_LOST, Failures.of(atLeast(token(1, 4, 9))).getCode());
+  }
+
+  @Test
+  void aNodeInAnEarlierEpochDoesNotReportALostWrite() {
+    var token = token(2, TermHistory.TERMS_PER_EPOCH, 9);
+    assertEquals(ErrorCode.UNAVAILABLE, Failures.of(atLeast(token)).getCode());
   }
 
   @Test
