@@ -125,8 +125,9 @@ public final class AuthPolicyStore implements AuthPolicySource {
   /** Reports that this node has applied everything that the leader had committed. May block. */
   public synchronized void onCaughtUp() {
     if (catchingUp && latest != null) {
-      catchingUp = false;
+      // Publish the policy first, because a mirror serves reads as soon as the flag is cleared.
       save(latest);
+      catchingUp = false;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.server.storage.state;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -101,6 +102,19 @@ class AuthPolicyStoreTest {
     store.onCaughtUp();
     store.onLeaderStatus(false);
     assertEquals(Optional.of(ENABLED), store.current());
+  }
+
+  @Test
+  void enforcesThePolicyBeforeItReportsThatItHasCaughtUp() throws IOException {
+    AuthPolicyStore store = open(true);
+    store.onApplied(TermIndex.NONE, INITIAL);
+    store.onLeaderStatus(false);
+    store.onApplied(at(6), ENABLED);
+    var catchingUpWhenPublished = new AtomicBoolean();
+    store.onChange(() -> catchingUpWhenPublished.set(store.isCatchingUp()));
+    store.onCaughtUp();
+    assertTrue(catchingUpWhenPublished.get());
+    assertFalse(store.isCatchingUp());
   }
 
   @Test
