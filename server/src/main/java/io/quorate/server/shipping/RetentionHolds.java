@@ -1,5 +1,7 @@
 package io.quorate.server.shipping;
 
+import java.util.Comparator;
+import java.util.Collections;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,6 +20,9 @@ import java.util.stream.LongStream;
 public final class RetentionHolds {
   /** How long a hold lasts after its last update. */
   static final Duration EXPIRY = Duration.ofMinutes(10);
+
+  /** Bounds the memory for holds, whose names are chosen by the mirrors. */
+  static final int MAX_HOLDS = 256;
 
   private record Hold(long index, long updatedNanos) {}
 
@@ -40,6 +45,11 @@ public final class RetentionHolds {
    */
   public synchronized void hold(String name, long index) {
     local.put(name, new Hold(index, nanoTime.getAsLong()));
+    if (local.size() > MAX_HOLDS) {
+      // The other holds also retain the entries of the one with the highest index.
+      var byIndex = Comparator.comparingLong(Hold::index);
+      local.remove(Collections.max(local.entrySet(), Map.Entry.comparingByValue(byIndex)).getKey());
+    }
   }
 
   /** Removes a hold, if it exists. */

@@ -25,6 +25,18 @@ class RetentionHoldsTest {
   }
 
   @Test
+  void keepsOnlyTheLowestHoldsIfThereAreTooMany() {
+    for (int i = RetentionHolds.MAX_HOLDS; i >= 0; i--) {
+      holds.hold("m" + i, i);
+    }
+    for (int i = 0; i < RetentionHolds.MAX_HOLDS; i++) {
+      assertEquals(OptionalLong.of(i), holds.minIndex());
+      holds.release("m" + i);
+    }
+    assertEquals(OptionalLong.empty(), holds.minIndex());
+  }
+
+  @Test
   void aFollowerDoesNotReportTheLeadersValueBack() {
     holds.onLeaderReport("n1", OptionalLong.of(3));
     assertEquals(OptionalLong.of(3), holds.minIndex());
