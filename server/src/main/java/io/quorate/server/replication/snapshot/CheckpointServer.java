@@ -242,7 +242,11 @@ public final class CheckpointServer implements AutoCloseable {
     if (previous.isPresent()) {
       RetainedCheckpoint checkpoint = previous.get();
       if (checkpoint.isValidFor(origin)) {
-        checkpoint.markUsed(nanoTime.getAsLong());
+        // A mirror that keeps retrying without reading, such as one whose disk is too small, must
+        // not keep the only slot from the other mirrors.
+        if (!nodeId.startsWith(MIRROR_ID_PREFIX)) {
+          checkpoint.markUsed(nanoTime.getAsLong());
+        }
         return checkpoint.manifest;
       }
       close(checkpoint.manifest.id());

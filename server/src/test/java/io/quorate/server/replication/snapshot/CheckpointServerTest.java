@@ -129,6 +129,15 @@ class CheckpointServerTest {
   }
 
   @Test
+  void aMirrorThatRetriesWithoutReadingLosesItsSlot() throws IOException {
+    String stuck = CheckpointServer.idForMirror("stuck");
+    Manifest first = server.open(GROUP, stuck);
+    now.addAndGet(Duration.ofSeconds(30).toNanos());
+    assertEquals(first, server.open(GROUP, stuck));
+    assertNotEquals(first.id(), server.open(GROUP, CheckpointServer.idForMirror("next")).id());
+  }
+
+  @Test
   void includesIndexesForMembersButNotForBackups() throws IOException {
     var index = new ManifestFile("vectors-7-_0.cfs", 1, 2);
     var factory =
