@@ -343,7 +343,12 @@ final class MirrorState implements AutoCloseable {
   /** Returns the most recent read index that the served data reflects, or null if there is none. */
   @Nullable ConfirmedReadIndex confirmation() {
     ConfirmedReadIndex point = confirmation;
-    return point != null && unusableReason == null && point.index() <= applied().index()
+    // Reopening the data can undo entries, and an outdated upstream can then reuse their indexes.
+    TermIndex applied = applied();
+    return point != null
+            && unusableReason == null
+            && point.index() <= applied.index()
+            && point.term() <= applied.term()
         ? point
         : null;
   }

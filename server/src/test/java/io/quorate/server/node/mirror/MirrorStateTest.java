@@ -1,5 +1,6 @@
 package io.quorate.server.node.mirror;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -158,6 +159,13 @@ class MirrorStateTest {
     Files.delete(next.directory().resolve(next.files().getFirst().name()));
     assertThrows(CorruptStateException.class, () -> state.replace(GROUP, next, () -> {}));
     assertEquals("v1", value(reads.read(GET, context())));
+  }
+
+  @Test
+  void aConfirmationDoesNotCoverTheSameIndexInAnEarlierTerm() throws IOException {
+    state.replace(GROUP, checkpoint(1), () -> {});
+    state.confirm(new ConfirmedReadIndex(2, 1, System.nanoTime(), false));
+    assertNull(state.confirmation());
   }
 
   @Test
