@@ -8,10 +8,8 @@ import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
-import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
-import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.RaftPortCheck;
@@ -103,16 +101,17 @@ final class MirrorPromoter implements AutoCloseable {
   }
 
   private boolean isSourceAvailable() {
-    Deadline deadline = Deadline.after(SOURCE_TIMEOUT);
-    // A mirror that has only just started has not tried to reach its upstreams yet.
-    var _ =
-        BlockingWaits.until(
-            () -> !reporter.mirror().getState().equals(MirrorStatusReporter.STARTING), deadline);
-    return source
-        .clusterStatus(deadline)
-        .thenApply(MirrorPromoter::hasLeader)
-        .exceptionally(_ -> isRecentlyConfirmed())
-        .join();
+    boolean responded = false;
+    for (CompletableFuture<ClusterStatus> probe : source.probeUpstreams(SOURCE_TIMEOUT)) {
+      ClusterStatus status = probe.exceptionally(_ -> ClusterStatus.getDefaultInstance()).join();
+      if (!status.getGroupId().isEmpty() && status.getGroupId().equals(state.groupId())) {
+        if (hasLeader(status)) {
+          return true;
+        }
+        responded = true;
+      }
+    }
+    return !responded && isRecentlyConfirmed();
   }
 
   private static boolean hasLeader(ClusterStatus status) {

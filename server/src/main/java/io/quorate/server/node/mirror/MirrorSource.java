@@ -1,5 +1,7 @@
 package io.quorate.server.node.mirror;
 
+import java.util.List;
+import java.time.Duration;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.MirrorStatus;
@@ -41,6 +43,12 @@ interface MirrorSource extends AutoCloseable {
 
   /** Returns the status of the cluster as a member reports it, or fails if none is reachable. */
   CompletableFuture<ClusterStatus> clusterStatus(Deadline deadline);
+
+  /**
+   * Requests the status of the cluster from every known upstream, even if this node is not
+   * following any of them at the moment.
+   */
+  List<CompletableFuture<ClusterStatus>> probeUpstreams(Duration timeout);
 
   /** Returns the error with which this node rejects writes and changes to the cluster. */
   RequestException readOnlyError();

@@ -1,5 +1,6 @@
 package io.quorate.server.node.mirror;
 
+import java.util.List;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
@@ -142,6 +143,11 @@ final class RepositorySource implements MirrorSource {
     return CompletableFuture.failedFuture(
         RequestException.unavailable(
             name + " is a file-based replica, which does not contact the cluster"));
+  }
+
+  @Override
+  public List<CompletableFuture<ClusterStatus>> probeUpstreams(Duration timeout) {
+    return List.of();
   }
 
   @Override

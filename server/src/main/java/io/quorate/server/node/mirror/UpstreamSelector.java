@@ -66,7 +66,8 @@ final class UpstreamSelector {
     return List.of(first, all().stream().filter(address -> !first.contains(address)).toList());
   }
 
-  private List<String> all() {
+  /** Returns the configured upstreams and then the fallbacks. Any thread may call this method. */
+  List<String> all() {
     List<String> fallbacks = settings.fallback() ? context.state().record().fallbacks() : List.of();
     return Stream.concat(settings.upstreams().stream(), fallbacks.stream()).distinct().toList();
   }

@@ -397,6 +397,11 @@ final class UpstreamSource implements MirrorSource {
   }
 
   @Override
+  public List<CompletableFuture<ClusterStatus>> probeUpstreams(Duration timeout) {
+    return selector.all().stream().map(address -> client.status(address, timeout)).toList();
+  }
+
+  @Override
   public RequestException readOnlyError() {
     String leader = topology().getLeader();
     return RequestException.notLeader(

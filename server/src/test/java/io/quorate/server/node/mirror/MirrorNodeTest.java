@@ -1,5 +1,6 @@
 package io.quorate.server.node.mirror;
 
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import static io.quorate.proto.v1.Consistency.AT_LEAST;
 import static io.quorate.proto.v1.Consistency.BOUNDED;
 import static io.quorate.proto.v1.Consistency.EVENTUAL;
@@ -299,6 +300,19 @@ class MirrorNodeTest {
     mirror.close();
     root.put("key", "second");
     assertEquals("second", mirror.follow(root).start().get("key", LINEARIZABLE));
+  }
+
+  @Test
+  void aPromotionIsRefusedIfAnyUpstreamKnowsALeader() throws Exception {
+    TestNode root = root();
+    TestNode mirror = mirror("mirror", root);
+    soon().until(mirror::clusterStatus, ClusterStatus::getWritable);
+    var leaderless = resources.add(new ScriptedUpstream(_ -> List.of()));
+    mirror.close();
+    mirror.set("mirror.upstreams", leaderless.start() + "," + root.address()).start();
+    var admin = ClusterGrpc.newBlockingStub(mirror.channel());
+    var request = PromoteMirrorRequest.newBuilder().setAcceptLoss(true).build();
+    assertContains("still has a leader", failure(() -> admin.promoteMirror(request)).getMessage());
   }
 
   @Test
