@@ -270,7 +270,7 @@ public final class MirrorNode implements ServerNode {
       MirrorConversion.discard(state.directory());
       source.start();
       if (source instanceof RepositorySource repository) {
-        http.enableReload(repository::reload);
+        http.enableReload(repository::reloadAsync);
       }
       resources.add(this::closeShipper);
       serveClients();

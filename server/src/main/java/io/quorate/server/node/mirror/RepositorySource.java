@@ -1,5 +1,6 @@
 package io.quorate.server.node.mirror;
 
+import io.quorate.server.request.read.RequestCoalescer;
 import java.util.List;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.proto.v1.ClusterStatus;
@@ -38,6 +39,12 @@ final class RepositorySource implements MirrorSource {
   private final CoalescingSignal stop = new CoalescingSignal();
   private final Thread thread = NodeThreads.platform().name("quorate-reload").unstarted(this::run);
 
+  private final RequestCoalescer<ReloadResult> reloads =
+      new RequestCoalescer<>(
+          () ->
+              CompletableFuture.supplyAsync(
+                  this::reload, task -> NodeThreads.platform().name("quorate-reload").start(task)));
+
   /** Why the last reload failed or skipped the newest copy, or an empty string. */
   private volatile String problem = "";
 
@@ -68,13 +75,18 @@ final class RepositorySource implements MirrorSource {
     } while (!closed && state.notServingReason().isPresent());
   }
 
+  /** Starts a {@link #reload}. The requests that arrive during a reload share the next one. */
+  CompletableFuture<ReloadResult> reloadAsync() {
+    return reloads.join().copy();
+  }
+
   /**
    * Switches to the newest complete copy in the repository. Blocks, also while another reload runs.
    *
    * @throws RequestException REFUSED if the repository has no such copy that is at least as new as
    *     the served data, or UNAVAILABLE after an I/O error
    */
-  synchronized ReloadResult reload() {
+  private synchronized ReloadResult reload() {
     if (closed) {
       throw RequestException.unavailable(name + " is shutting down");
     }

@@ -34,7 +34,7 @@ public final class HttpServer implements AutoCloseable {
   private final KvAndClusterApiHolder group;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
-  private volatile @Nullable Supplier<ReloadResult> reloader;
+  private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
 
   /**
    * Creates the server without binding its port.
@@ -147,22 +147,21 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private CompletableFuture<ReloadResult> reload() {
-    Supplier<ReloadResult> handler = reloader;
+    Supplier<CompletableFuture<ReloadResult>> handler = reloader;
     if (handler == null) {
       throw RequestException.refused(
           "this node is not a file-based replica (mirror.repository is not set), so there is"
               + " nothing to reload; members and mirrors receive changes automatically");
     }
-    return CompletableFuture.supplyAsync(
-        handler, task -> NodeThreads.platform().name("quorate-reload").start(task));
+    return handler.get();
   }
 
   /**
    * Enables {@code POST /reload}.
    *
-   * @param handler reloads the repository of this file-based replica; may block
+   * @param handler reloads the repository of this file-based replica; must not block
    */
-  public void enableReload(Supplier<ReloadResult> handler) {
+  public void enableReload(Supplier<CompletableFuture<ReloadResult>> handler) {
     reloader = handler;
   }
 
