@@ -97,6 +97,14 @@ class MirrorReadsTest {
   }
 
   @Test
+  void aMirrorWithTheIdOfAMemberDoesNotHideThatMember() {
+    var duplicate = europe.describeAsMirror().toBuilder().setId("id-n1");
+    cluster.node(1).fixTopology(cluster.topology().toBuilder().addMirrors(duplicate).build());
+    var kv = connectTo(cluster.node(1).address()).kv();
+    assertEquals(Set.of("n1"), servedBy(kv.withReadPreference(ReadPreference.PRIMARY)));
+  }
+
+  @Test
   void aFileBasedReplicaNeedsNoMembers() {
     europe.fixTopology(cluster.topology().toBuilder().clearNodes().clearLeader().build());
     var client = connectTo(europe.address());

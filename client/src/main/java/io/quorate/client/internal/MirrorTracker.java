@@ -1,5 +1,6 @@
 package io.quorate.client.internal;
 
+import java.util.function.Predicate;
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import java.util.ArrayList;
@@ -37,9 +38,14 @@ final class MirrorTracker {
     this.region = region;
   }
 
-  /** Returns whether the sender of a topology is a mirror. */
+  /**
+   * Returns whether the sender of a topology is a mirror. Mirrors choose their own IDs, so the list
+   * of members takes precedence.
+   */
   static boolean isFromMirror(io.quorate.proto.v1.Topology pushed) {
-    return pushed.getMirrorsList().stream().anyMatch(node -> node.getId().equals(pushed.getSelf()));
+    Predicate<TopologyNode> isSender = node -> node.getId().equals(pushed.getSelf());
+    return pushed.getMirrorsList().stream().anyMatch(isSender)
+        && pushed.getNodesList().stream().noneMatch(isSender);
   }
 
   /**
