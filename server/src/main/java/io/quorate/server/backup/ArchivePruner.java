@@ -1,6 +1,5 @@
 package io.quorate.server.backup;
 
-import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -9,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
@@ -18,12 +17,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the archived segments that no remaining backup needs. The caller must have locked the
  * repository for pruning, so that no backup is being created. The archiver may keep writing.
+ *
+ * <p>Nodes prune too, and an archive can have millions of segments, so only one directory is held
+ * in memory at a time.
  */
 final class ArchivePruner {
   private static final Logger LOG = LoggerFactory.getLogger(ArchivePruner.class);
@@ -40,6 +43,15 @@ final class ArchivePruner {
   private final Repository repository;
   private final ArchiveStore archive;
 
+  /**
+   * What pruning needs to know about the whole archive of a cluster.
+   *
+   * @param continued the backups that a segment continues
+   * @param end a segment with the highest position, or null if there are no segments
+   * @param isOld whether nothing has been archived during the {@link #GRACE_PERIOD}
+   */
+  private record Summary(Set<CatalogEntry> continued, @Nullable SegmentInfo end, boolean isOld) {}
+
   ArchivePruner(BackupStore store) {
     this.repository = store.repository().withoutKey();
     this.archive = new ArchiveStore(store);
@@ -54,41 +66,56 @@ final class ArchivePruner {
   LongSummaryStatistics run(List<CatalogEntry> kept, Set<String> prunedGroups) throws IOException {
     var deleted = new LongSummaryStatistics();
     for (String group : archive.groups()) {
-      List<SegmentInfo> segments = archive.list(group);
       List<CatalogEntry> backups =
           kept.stream().filter(backup -> backup.groupId().equals(group)).toList();
-      boolean isOld = isOld(segments);
-      boolean isOrphan = prunedGroups.contains(group) || isOld;
-      // The next leader needs the end of a live archive to tell whether entries are missing.
-      Optional<SegmentInfo> end =
-          segments.stream().max(Comparator.comparing(SegmentInfo::last)).filter(_ -> !isOld);
-      Predicate<SegmentInfo> expired =
-          backups.isEmpty()
-              ? _ -> isOrphan
-              : precedes(oldestBase(backups, segments)).and(it -> !end.equals(Optional.of(it)));
-      List<SegmentInfo> unneeded = segments.stream().filter(expired).toList();
-      deleteAll(unneeded);
-      unneeded.forEach(segment -> deleted.accept(segment.sizeBytes()));
-      removeDirectories(group, segments.stream().filter(expired.negate()).toList(), unneeded);
+      List<ArchiveStore.Directory> directories = archive.directories(group);
+      Summary summary = summarize(directories, backups);
+      if (!backups.isEmpty()) {
+        CatalogEntry base = oldestBase(backups, summary.continued());
+        // The next leader needs the end of a live archive to tell whether entries are missing.
+        Predicate<SegmentInfo> expired =
+            precedes(base).and(segment -> summary.isOld() || !segment.equals(summary.end()));
+        for (ArchiveStore.Directory directory : directories) {
+          if (directory.start().index() <= base.index()) {
+            prune(directory, expired, deleted);
+          }
+        }
+      } else if (prunedGroups.contains(group) || summary.isOld()) {
+        for (ArchiveStore.Directory directory : directories) {
+          prune(directory, _ -> true, deleted);
+        }
+      }
+      removeIfEmpty(ArchiveStore.PREFIX + group);
     }
     return deleted;
   }
 
-  private static boolean isOld(List<SegmentInfo> segments) {
-    long limitMs = Instant.now().minus(GRACE_PERIOD).toEpochMilli();
-    return segments.stream()
-        .allMatch(it -> Math.max(it.maxWallMs(), it.completeUntilMs()) < limitMs);
+  private Summary summarize(List<ArchiveStore.Directory> directories, List<CatalogEntry> backups)
+      throws IOException {
+    Set<CatalogEntry> continued = new HashSet<>();
+    SegmentInfo end = null;
+    long latestMs = 0;
+    for (ArchiveStore.Directory directory : directories) {
+      for (SegmentInfo segment : archive.list(directory)) {
+        backups.stream().filter(it -> segment.covers(it.position())).forEach(continued::add);
+        if (end == null || segment.last().compareTo(end.last()) > 0) {
+          end = segment;
+        }
+        latestMs = Math.max(latestMs, Math.max(segment.maxWallMs(), segment.completeUntilMs()));
+      }
+    }
+    return new Summary(continued, end, latestMs < Instant.now().minus(GRACE_PERIOD).toEpochMilli());
   }
 
   /**
    * Returns the oldest backup that the archive continues, or else the latest backup. A backup from
    * before the archive began, or from within a gap, has no use for any segment.
    */
-  private static CatalogEntry oldestBase(List<CatalogEntry> backups, List<SegmentInfo> segments) {
+  private static CatalogEntry oldestBase(List<CatalogEntry> backups, Set<CatalogEntry> continued) {
     CatalogEntry latest = Collections.max(backups, BackupCatalog.BY_SEQUENCE);
     CatalogEntry oldest =
         backups.stream()
-            .filter(backup -> backup.equals(latest) || covers(segments, backup.position()))
+            .filter(backup -> backup.equals(latest) || continued.contains(backup))
             .min(BackupCatalog.BY_INDEX)
             .orElseThrow();
     if (oldest.kind() != CatalogEntry.Kind.SCHEDULED
@@ -98,10 +125,6 @@ final class ArchivePruner {
           oldest.id());
     }
     return oldest;
-  }
-
-  private static boolean covers(List<SegmentInfo> segments, TermIndex position) {
-    return segments.stream().anyMatch(segment -> segment.covers(position));
   }
 
   /** Selects the segments that end before a backup, and the empty ones that are much older. */
@@ -136,23 +159,27 @@ final class ArchivePruner {
   }
 
   /**
-   * Removes the directories that were emptied in a file system, together with the unfinished
-   * uploads that crashed writers left in them.
+   * Deletes the expired segments of a directory. If none remain in a file system, also removes the
+   * directory and the unfinished uploads that crashed writers left in it.
    */
-  private void removeDirectories(String group, List<SegmentInfo> kept, List<SegmentInfo> deleted)
+  private void prune(
+      ArchiveStore.Directory directory,
+      Predicate<SegmentInfo> expired,
+      LongSummaryStatistics deleted)
       throws IOException {
-    List<String> inUse = kept.stream().map(SegmentInfo::directory).distinct().toList();
-    for (String directory : deleted.stream().map(SegmentInfo::directory).distinct().toList()) {
-      if (!inUse.contains(directory) && repository.file(directory).isPresent()) {
-        for (String name : repository.list(directory).keySet()) {
-          if (name.endsWith(FileRepository.PARTIAL)) {
-            repository.delete(name);
-          }
+    List<SegmentInfo> segments = archive.list(directory);
+    List<SegmentInfo> unneeded = segments.stream().filter(expired).toList();
+    deleteAll(unneeded);
+    unneeded.forEach(segment -> deleted.accept(segment.sizeBytes()));
+    boolean emptied = !unneeded.isEmpty() && unneeded.size() == segments.size();
+    if (emptied && repository.file(directory.name()).isPresent()) {
+      for (String name : repository.list(directory.name()).keySet()) {
+        if (name.endsWith(FileRepository.PARTIAL)) {
+          repository.delete(name);
         }
-        removeIfEmpty(directory);
       }
+      removeIfEmpty(directory.name());
     }
-    removeIfEmpty(ArchiveStore.PREFIX + group);
   }
 
   private void removeIfEmpty(String directory) throws IOException {
