@@ -50,12 +50,10 @@ final class ArchiveVerifier {
   Result check(Instant now) throws IOException {
     BackupCatalog catalog = store.catalog();
     store.requireKey(catalog);
-    // After a test restore of an earlier point, a default restore ignores this cluster's archive
-    // until a new backup shows that the cluster is still in use.
-    if (catalog
-        .cluster(writer.source.groupId())
-        .filter(catalog::isReplacedProvisionally)
-        .isPresent()) {
+    // Once a restored copy appears to have replaced this cluster, a default restore ignores this
+    // archive until a new backup shows that the cluster is still in use.
+    Optional<BackupCatalog.Cluster> cluster = catalog.cluster(writer.source.groupId());
+    if (cluster.isPresent() && !catalog.active().contains(cluster.get())) {
       return new Result(false, Optional.empty());
     }
     List<CatalogEntry> backups = ArchiveWriter.backupsOnHistory(writer.source, store, catalog);

@@ -4,6 +4,9 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.LogBatch;
+import io.quorate.proto.internal.v1.ShippedEntry;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.shipping.LogCursor;
 import io.quorate.server.shipping.ShippingException;
 import java.io.IOException;
@@ -13,6 +16,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes one unbroken sequence of segments during one leader's term. The {@link Archiver} creates a
@@ -20,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ArchiveWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWriter.class);
+
   /** The size at which a segment ends. A backlog is archived one segment at a time. */
   static final int SEGMENT_BYTES = 4 << 20;
 
@@ -46,7 +53,11 @@ final class ArchiveWriter {
   private long confirmedMs;
 
   /** The last position of this node's history that is in the archive. */
-  private record End(TermIndex position, boolean readable) {}
+  private record End(TermIndex position, boolean readable, SegmentInfo segment) {
+    boolean hasEntries() {
+      return position.index() > segment.previous().index();
+    }
+  }
 
   /** Creates a writer whose first entry is the one after {@code position}. */
   ArchiveWriter(ArchiveSource source, BackupStore store, long term, TermIndex position) {
@@ -62,14 +73,30 @@ final class ArchiveWriter {
    * archive is new or has a new encryption key, the writer starts at the latest backup, provided
    * that the log reaches back that far, so that no further base backup is needed.
    *
-   * @throws io.quorate.server.api.RequestException REFUSED if the key is not the repository's
+   * @throws RequestException REFUSED if the key is not the repository's
    */
   static ArchiveWriter resume(ArchiveSource source, BackupStore store, long term)
       throws IOException {
     BackupCatalog catalog = store.catalog();
     store.requireKey(catalog);
-    Optional<End> end = findEnd(source, new ArchiveStore(store));
-    TermIndex start = end.map(End::position).orElseGet(source.state()::applied);
+    var archive = new ArchiveStore(store);
+    Optional<End> end = findEnd(source, archive);
+    TermIndex applied = source.state().applied();
+    TermIndex start = end.map(End::position).orElse(applied);
+    if (start.index() > applied.index()) {
+      throw notApplied(start);
+    }
+    if (end.isPresent() && !matchesLog(source, archive, end.get())) {
+      // Skip at least one entry, so that no chain leads from those segments to the new ones.
+      if (start.index() == applied.index()) {
+        throw notApplied(start);
+      }
+      LOG.warn(
+          "archive segment {} is damaged or was written by a competing primary; the archive continues after {} with a new base backup",
+          end.get().segment().name(),
+          applied);
+      return new ArchiveWriter(source, store, term, applied);
+    }
     List<CatalogEntry> backups = backupsOnHistory(source, store, catalog);
     if (end.filter(End::readable).isEmpty() && !backups.isEmpty()) {
       TermIndex backup = backups.getFirst().position();
@@ -80,9 +107,39 @@ final class ArchiveWriter {
     return new ArchiveWriter(source, store, term, start);
   }
 
+  private static IOException notApplied(TermIndex end) {
+    return new IOException("the archive ends at %s, which this node has not applied".formatted(end));
+  }
+
+  /**
+   * Returns false if the last archived write is damaged or differs from the one in the log. Names
+   * cannot show that, because two forced promotions can give different entries the same position.
+   */
+  private static boolean matchesLog(ArchiveSource source, ArchiveStore archive, End end)
+      throws IOException {
+    if (!end.readable() || !end.hasEntries()) {
+      return true;
+    }
+    LogBatch batch;
+    try {
+      batch = archive.read(end.segment()).getBatch();
+    } catch (RequestException e) {
+      // A segment that a newer version wrote is refused, but is not damaged.
+      return e.error().getCode() != ErrorCode.DATA_CORRUPT;
+    }
+    for (long index = end.position().index(); index > batch.getPreviousIndex(); index--) {
+      ShippedEntry archived =
+          batch.getEntries(Math.toIntExact(index - batch.getPreviousIndex() - 1));
+      if (!archived.getData().isEmpty()) {
+        return source.log().entry(index).map(archived::equals).orElse(true);
+      }
+    }
+    return true;
+  }
+
   private static Optional<End> findEnd(ArchiveSource source, ArchiveStore archive)
       throws IOException {
-    Comparator<End> order = Comparator.comparing(End::position).thenComparing(End::readable);
+    Comparator<End> order = Comparator.comparing(End::position).thenComparing(End::readable).thenComparing(End::hasEntries);
     End best = null;
     int searched = 0;
     for (ArchiveStore.Directory directory : archive.directories(source.groupId()).reversed()) {
@@ -93,7 +150,7 @@ final class ArchiveWriter {
       try (StateView view = source.state().view()) {
         for (SegmentInfo segment : segments) {
           TermIndex shared = lastOnHistory(view, segment);
-          End end = shared == null ? null : new End(shared, archive.canRead(segment));
+          End end = shared == null ? null : new End(shared, archive.canRead(segment), segment);
           if (end != null && (best == null || order.compare(end, best) > 0)) {
             best = end;
           }
@@ -154,14 +211,7 @@ final class ArchiveWriter {
       throws IOException, ShippingException {
     var cursor = new LogCursor(source.state(), source.log(), position);
     for (boolean last = false; !last; ) {
-      LogBatch batch =
-          cursor
-              .next(SEGMENT_BYTES)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the archive ends at %s, which this node has not applied"
-                              .formatted(position)));
+      LogBatch batch = cursor.next(SEGMENT_BYTES).orElseThrow(() -> notApplied(position));
       last = !batch.getDigest().isEmpty();
       boolean isTimeDue =
           force || Math.abs(completeUntilMs - writtenAtMs) >= IDLE_INTERVAL.toMillis();

@@ -141,6 +141,57 @@ class ArchiverTest {
   }
 
   @Test
+  void aDefaultRestoreDoesNotIgnoreALiveClusterWhoseCopySharesTheRepository() throws Exception {
+    node.settle();
+    ArchivingNode copy = startRestoredCopy();
+    copy.put("only in the copy");
+    copy.settle();
+    node.put("only in the original cluster");
+    node.settle();
+    assertEquals(2, status().getRecoveryPointIndex());
+    var failure = assertThrows(RequestException.class, () -> RestorePlanner.of(store()).latest());
+    assertTrue(failure.error().getMessage().contains("2 clusters"), failure::toString);
+    node.settle();
+    assertEquals(3, store().list().size());
+  }
+
+  @Test
+  void doesNotContinueTheSegmentsOfACompetingPrimaryWithTheSameTerm() throws Exception {
+    node.settle();
+    ArchivingNode competitor = start("n2");
+    competitor.put("first");
+    node.put("written after one forced promotion");
+    node.settle();
+    now = now.plus(ArchiveWriter.IDLE_INTERVAL);
+    node.settle();
+
+    node = competitor;
+    assertFalse(node.archiver.archive(false));
+    node.put("written after another forced promotion");
+    assertFalse(node.archiver.archive(false));
+    node.put("third");
+    node.archiver.archive(false);
+    node.put("fourth");
+    assertCompleteAfterSettling(2, 1);
+  }
+
+  @Test
+  void aNewLeaderDoesNotContinueADamagedSegment() throws Exception {
+    node.settle();
+    node.put("second");
+    node.settle();
+    Files.writeString(repository.resolve(segments().getLast().name()), "damaged");
+    node.leader = false;
+    node.archiver.archive(false);
+    node.leader = true;
+    node.term++;
+    node.put("next term");
+    node.archiver.archive(false);
+    node.put("fourth");
+    assertCompleteAfterSettling(2, 1);
+  }
+
+  @Test
   void aFollowerRemembersTheLeadersRecoveryPointAndWritesNothing() throws Exception {
     node.settle();
     ArchivingNode follower = start("n2");
@@ -366,20 +417,13 @@ class ArchiverTest {
     node.settle();
     node.put("second");
     node.settle();
-    var restore = new RestoreJob(store(), RestorePlanner.of(store()).latest());
-    Path directory = temp.resolve("replacement");
-    var config =
-        NodeConfig.load(
-            null, Map.of(), Map.of("node.name", "n1", "node.data_dir", directory.toString()));
-    String replacement = restore.into(List.of(config));
-    Path group = directory.resolve("groups").resolve(replacement);
-    node = start(new SourceNode(group, replacement, 2), group, 2);
+    node = startRestoredCopy();
     node.put("in the new cluster");
     node.settle();
 
     assertEquals(0, store().prune(2, false).segments());
     assertEquals(2, store().prune(1, false).segments());
-    assertEquals(List.of(replacement), new ArchiveStore(store()).groups());
+    assertEquals(List.of(node.groupId()), new ArchiveStore(store()).groups());
   }
 
   /** Asserts that the status and a real restore both cover everything that the node has applied. */
@@ -400,6 +444,18 @@ class ArchiverTest {
     var failure =
         assertThrows(RequestException.class, () -> new ArchiveStore(store()).read(segment));
     assertTrue(failure.error().getMessage().contains(reason), failure::toString);
+  }
+
+  /** Restores the latest point into a new cluster that uses the same repository. */
+  private ArchivingNode startRestoredCopy() throws IOException {
+    var restore = new RestoreJob(store(), RestorePlanner.of(store()).latest());
+    Path directory = temp.resolve("replacement");
+    var config =
+        NodeConfig.load(
+            null, Map.of(), Map.of("node.name", "n1", "node.data_dir", directory.toString()));
+    String groupId = restore.into(List.of(config));
+    Path group = directory.resolve("groups").resolve(groupId);
+    return start(new SourceNode(group, groupId, 2), group, 2);
   }
 
   private ArchivingNode start(String name) throws IOException {
