@@ -3,6 +3,7 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
+import io.quorate.server.backup.ArchiveStore;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
@@ -119,7 +120,14 @@ public final class BackupSelector {
 
   private RestorePlan selectFromBackup(BackupStore backups, Output output) throws IOException {
     var backup = backups.newest("--id " + id, entry -> entry.id().equals(id));
-    if (index == null && at == null) return RestorePlan.of(backup);
+    if (index == null && at == null) {
+      if (new ArchiveStore(backups).groups().contains(backup.groupId())) {
+        output.note(
+            "The archive is not replayed with --id alone. To include later writes, add --index or"
+                + " --at; see quorate backup list.");
+      }
+      return RestorePlan.of(backup);
+    }
     var planner = RestorePlanner.from(backups, backup);
     return planner.hasArchive()
         ? select(planner, backups, output)
@@ -137,6 +145,12 @@ public final class BackupSelector {
       var plan = planner.atTime(at);
       if (!planner.isOnCurrentTimeline(plan)) {
         output.note("That state is on a timeline that was abandoned later.");
+      }
+      var skipped = planner.lastSkippedBefore(plan, at);
+      if (skipped.isPresent()) {
+        output.note(
+            "The leader's clock went back: entry %d is dated before that time, but follows a later entry, so the restore stops at index %d. To include it, use --index %1$d."
+                .formatted(skipped.get().index(), plan.target().index()));
       }
       return plan;
     }

@@ -10,6 +10,7 @@ import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.harness.text.DurationFormat;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.RestorableRange;
 import io.quorate.server.backup.RestoreJob;
@@ -125,14 +126,12 @@ record InPlaceRestore(
       var restored = admin.restore(point(plan), this::showProgress);
       progress.clear();
       output.note(restored.message() + ".");
-      Optional<RestorableRange> discarded = Optional.empty();
       try {
         job.recordInPlace(restored.epoch());
-        if (lost > 0) discarded = lastAbandoned(backups, plan);
       } catch (IOException e) {
         BackupRestoreCommand.warnUnrecorded(terminal, repository.toString(), e);
       }
-      report(plan, job, lost, true, discarded);
+      report(plan, job, lost, true, lost > 0 ? lastAbandoned(backups, plan) : Optional.empty());
     } catch (QuorateException e) {
       progress.clear();
       var failure = CommandFailure.of(e);
@@ -168,12 +167,17 @@ record InPlaceRestore(
   }
 
   /** Returns the archived range that a restore has just abandoned, which can undo it. */
-  private static Optional<RestorableRange> lastAbandoned(BackupStore backups, RestorePlan plan)
-      throws IOException {
-    return RestorePlanner.ofCluster(backups, plan.backup().groupId()).ranges().stream()
-        .filter(range -> range.kind() == RestorableRange.Kind.ABANDONED)
-        .filter(range -> range.toMs() > plan.time().toEpochMilli())
-        .max(Comparator.comparingLong(RestorableRange::toMs));
+  private Optional<RestorableRange> lastAbandoned(BackupStore backups, RestorePlan plan) {
+    try {
+      return RestorePlanner.ofCluster(backups, plan.backup().groupId()).ranges().stream()
+          .filter(range -> range.kind() == RestorableRange.Kind.ABANDONED)
+          .filter(range -> range.toMs() > plan.time().toEpochMilli())
+          .max(Comparator.comparingLong(RestorableRange::toMs));
+    } catch (IOException | RequestException e) {
+      // The restore has succeeded, so this must not fail the command.
+      output.note("The archive could not be listed; to undo this restore, see quorate backup list.");
+      return Optional.empty();
+    }
   }
 
   /** Prints the result as JSON, or in text how to undo the restore that was already described. */

@@ -216,6 +216,18 @@ public final class RestorePlanner {
   }
 
   /**
+   * Returns the end of the last segment that follows a plan's target although none of its entries
+   * is later than a time. There is one only if the leader's clock went back.
+   */
+  public Optional<TermIndex> lastSkippedBefore(RestorePlan plan, Instant time) {
+    return history.segments(plan.backup().groupId()).stream()
+        .filter(segment -> segment.maxWallMs() > 0 && segment.maxWallMs() <= time.toEpochMilli())
+        .map(SegmentInfo::last)
+        .filter(last -> last.compareTo(plan.target()) > 0)
+        .max(Comparator.naturalOrder());
+  }
+
+  /**
    * Reads every segment that has the repository's encryption key and is not part of a plan, and
    * checks it against its checksum.
    *

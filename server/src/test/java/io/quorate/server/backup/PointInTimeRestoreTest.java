@@ -86,9 +86,13 @@ class PointInTimeRestoreTest {
     Mark before = cluster.put("a");
     cluster.put("b");
     cluster.archive();
-    cluster.write(beforeBase, List.of(ProposedCommand.of(new Command.Noop())));
+    RestorePlan plan = planner().atTime(before.time());
+    assertTrue(planner().lastSkippedBefore(plan, before.time()).isEmpty());
+    Mark backdated = cluster.write(beforeBase, List.of(ProposedCommand.of(new Command.Noop())));
     cluster.archive();
     assertEquals(before.position(), planner().atTime(before.time()).target());
+    assertEquals(
+        backdated.position(), planner().lastSkippedBefore(plan, before.time()).orElseThrow());
   }
 
   @Test
