@@ -230,8 +230,9 @@ class ReplicationRoutesTest {
                         : BodyPublishers.noBody());
         HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
         JsonNode content = method.getValue().at("/responses/200/content");
-        if (response.statusCode() != 200) {
-          assertEquals(501, response.statusCode(), response.body());
+        if (path.getKey().equals("/reload")) {
+          // Only a file-based replica can reload.
+          assertEquals(409, response.statusCode(), response.body());
           Schema.check(failure, json(response.body()), path.getKey());
         } else if (content.has("application/json")) {
           Schema.check(
