@@ -66,11 +66,19 @@ class MirrorPromotionIT {
 
     var log = directory.resolve("rejoined.log");
     var rejoined =
-        start("server --config .quorate/n1/quorate.yaml --set node.data_dir=empty --set members=m1=" + mirror, log);
+        start(
+            "server --config .quorate/n1/quorate.yaml --set node.data_dir=empty --set members=m1="
+                + mirror,
+            log);
     try {
-      Await.until("m1 cannot admit n1", TIMEOUT, () -> read(log).contains("waiting to be admitted"), () -> read(log));
+      Await.until(
+          "m1 cannot admit n1",
+          TIMEOUT,
+          () -> read(log).contains("waiting to be admitted"),
+          () -> read(log));
       quorate("certs create --dir .quorate/tls --renew --node m1=127.0.0.1").expect(0);
-      Await.until("n1 has joined", TIMEOUT, () -> read(log).contains("full sync done"), () -> read(log));
+      Await.until(
+          "n1 has joined", TIMEOUT, () -> read(log).contains("full sync done"), () -> read(log));
     } finally {
       rejoined.destroyForcibly().waitFor();
     }

@@ -175,7 +175,8 @@ record InPlaceRestore(
           .max(Comparator.comparingLong(RestorableRange::toMs));
     } catch (IOException | RequestException e) {
       // The restore has succeeded, so this must not fail the command.
-      output.note("The archive could not be listed; to undo this restore, see quorate backup list.");
+      output.note(
+          "The archive could not be listed; to undo this restore, see quorate backup list.");
       return Optional.empty();
     }
   }

@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import java.util.function.Predicate;
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Collects the mirrors that nodes announce, and decides which of them the client uses. A node may

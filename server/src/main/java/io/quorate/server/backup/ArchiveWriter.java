@@ -92,7 +92,8 @@ final class ArchiveWriter {
         throw notApplied(start);
       }
       LOG.warn(
-          "archive segment {} is damaged or was written by a competing primary; the archive continues after {} with a new base backup",
+          "archive segment {} is damaged or was written by a competing primary; the archive"
+              + " continues after {} with a new base backup",
           end.get().segment().name(),
           applied);
       return new ArchiveWriter(source, store, term, applied);
@@ -108,7 +109,8 @@ final class ArchiveWriter {
   }
 
   private static IOException notApplied(TermIndex end) {
-    return new IOException("the archive ends at %s, which this node has not applied".formatted(end));
+    return new IOException(
+        "the archive ends at %s, which this node has not applied".formatted(end));
   }
 
   /**
@@ -139,7 +141,10 @@ final class ArchiveWriter {
 
   private static Optional<End> findEnd(ArchiveSource source, ArchiveStore archive)
       throws IOException {
-    Comparator<End> order = Comparator.comparing(End::position).thenComparing(End::readable).thenComparing(End::hasEntries);
+    Comparator<End> order =
+        Comparator.comparing(End::position)
+            .thenComparing(End::readable)
+            .thenComparing(End::hasEntries);
     End best = null;
     int searched = 0;
     for (ArchiveStore.Directory directory : archive.directories(source.groupId()).reversed()) {

@@ -1,9 +1,9 @@
 package io.quorate.server.shipping;
 
-import java.util.Comparator;
-import java.util.Collections;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;

@@ -1,7 +1,5 @@
 package io.quorate.server.node.mirror;
 
-import java.util.List;
-import java.time.Duration;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.MirrorStatus;
@@ -11,6 +9,8 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.Upstream;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**

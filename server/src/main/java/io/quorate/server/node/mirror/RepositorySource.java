@@ -1,7 +1,5 @@
 package io.quorate.server.node.mirror;
 
-import io.quorate.server.request.read.RequestCoalescer;
-import java.util.List;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
@@ -13,10 +11,12 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CoalescingSignal;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.request.read.ConfirmedReadIndex;
+import io.quorate.server.request.read.RequestCoalescer;
 import io.quorate.server.shipping.Upstream;
 import io.quorate.store.StorageException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,6 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;

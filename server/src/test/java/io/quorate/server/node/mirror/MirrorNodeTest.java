@@ -1,6 +1,5 @@
 package io.quorate.server.node.mirror;
 
-import io.quorate.proto.v1.PromoteMirrorRequest;
 import static io.quorate.proto.v1.Consistency.AT_LEAST;
 import static io.quorate.proto.v1.Consistency.BOUNDED;
 import static io.quorate.proto.v1.Consistency.EVENTUAL;
@@ -28,6 +27,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.StepDownRequest;
