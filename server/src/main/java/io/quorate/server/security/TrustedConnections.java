@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -37,7 +38,7 @@ final class TrustedConnections {
 
   /** Closes every connection, so that its replacement uses this node's current certificate. */
   void closeAll() {
-    for (Connection connection : open) {
+    for (Connection connection : List.copyOf(open)) {
       if (open.remove(connection)) {
         connection.close().run();
       }
