@@ -34,7 +34,7 @@ final class UpstreamSelector {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
-  /** Delays the next switch to an upstream that was chosen before, but did not prove healthy. */
+  /** Delays the next switch to an upstream that was chosen before, but was not healthy. */
   private record Backoff(Duration delay, Deadline until) {}
 
   private final MirrorContext context;

@@ -165,7 +165,7 @@ final class UpstreamSession {
     if (unusable.isPresent()) {
       throw new ShippingException(TailEnd.Reason.PURGED, unusable.get());
     }
-    // A sender that breaks the protocol does not prove that the local data is wrong.
+    // A protocol violation by the sender does not mean that the local data is wrong.
     if (!info.getGroupId().equals(state.groupId())
         || !LogReplayer.previous(batch).equals(state.applied())) {
       throw unavailable(
