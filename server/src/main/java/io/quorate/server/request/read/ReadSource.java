@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the node that serves reads, and obtains the read indexes that show how current its
- * data is. Members and mirrors implement it differently. Thread-safe; never blocks.
+ * Describes the node that serves reads, and obtains the read indexes that show how current its data
+ * is. Members and mirrors implement it differently. Thread-safe; never blocks.
  */
 public interface ReadSource {
   /** Returns the ID of the cluster whose data this node has. */
