@@ -65,7 +65,7 @@ public record MirrorStatus(
     DIVERGED,
     /** The mirror's disk is full or nearly full. */
     DISK_FULL,
-    /** The mirror has stopped serving because it cannot continue safely. */
+    /** The mirror applies no more entries, for example because they need a newer release. */
     HALTED,
     /** The mirror's upstream has lost contact with it. */
     UNREACHABLE,

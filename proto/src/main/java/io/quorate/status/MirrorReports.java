@@ -20,6 +20,12 @@ public final class MirrorReports {
   /** The state of a mirror that needs or downloads a snapshot. */
   public static final String SYNCING = "syncing";
 
+  /** The state of a mirror that cannot store entries until space is added. */
+  public static final String DISK_FULL = "disk_full";
+
+  /** The state of a mirror that applies no entries until it is upgraded or restarted. */
+  public static final String HALTED = "halted";
+
   /** The state of a mirror with which its upstream has lost contact. */
   public static final String UNREACHABLE = "unreachable";
 

@@ -127,6 +127,14 @@ public final class MirrorTracker {
     holds.release(holdName(mirror.getNodeId()));
   }
 
+  /**
+   * Records that a mirror is running but cannot apply entries. Its hold is not renewed, because the
+   * condition may last indefinitely.
+   */
+  synchronized void onSuspended(MirrorStatus mirror) {
+    put(mirror, mirror.getNodeId(), nanoTime.getAsLong());
+  }
+
   /** Records that a mirror is downloading a snapshot, and holds the entries that follow it. */
   public synchronized void onDownload(String nodeId, long snapshotIndex) {
     holds.hold(holdName(nodeId), snapshotIndex);

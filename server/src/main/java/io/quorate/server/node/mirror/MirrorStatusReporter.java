@@ -32,8 +32,6 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
   static final String STARTING = "starting";
   static final String DISCONNECTED = "disconnected";
   static final String DIVERGED = "diverged";
-  static final String DISK_FULL = "disk_full";
-  static final String HALTED = "halted";
 
   /** Completes with a description of the error if a fatal error halts this node. */
   final CompletableFuture<String> fatalError = new CompletableFuture<>();
@@ -148,7 +146,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     status.setTerm(applied.term()).setAppliedIndex(Math.max(0, applied.index()));
     state.stalenessMs().ifPresent(status::setStalenessMs);
     source.get().describe(status);
-    notLiveReason().ifPresent(reason -> status.setState(HALTED).setReason(reason));
+    notLiveReason().ifPresent(reason -> status.setState(MirrorReports.HALTED).setReason(reason));
     return status.build();
   }
 
@@ -203,8 +201,8 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
       case STARTING -> NodeState.STARTING;
       case MirrorReports.SYNCING, DIVERGED -> NodeState.SYNCING;
       case DISCONNECTED -> NodeState.CUT_OFF;
-      case DISK_FULL -> NodeState.DISK_FULL;
-      case HALTED -> NodeState.HALTED;
+      case MirrorReports.DISK_FULL -> NodeState.DISK_FULL;
+      case MirrorReports.HALTED -> NodeState.HALTED;
       default -> mirror.getServesReads() ? NodeState.RUNNING : NodeState.LAGGING;
     };
   }

@@ -112,12 +112,7 @@ final class UpstreamSession {
    * @throws UnknownEntryVersionException if an entry needs a newer release
    */
   TailEnd run(LogShippingClient client, BooleanSupplier closed) throws IOException {
-    var start =
-        TailStart.newBuilder()
-            .setCluster(context.config().cluster())
-            .setGroupId(state.groupId())
-            .setMirror(context.status().get());
-    try (var tail = client.tail(address, start.build())) {
+    try (var tail = client.tail(address, startMessage(context))) {
       stream = tail;
       while (!closed.getAsBoolean()) {
         TailResponse response = tail.poll(TICK, STALE_AFTER);
@@ -142,6 +137,15 @@ final class UpstreamSession {
       state.markUnusable(end.getMessage());
     }
     return end;
+  }
+
+  /** Returns the first message of a stream, which has the mirror's current position and state. */
+  static TailStart startMessage(MirrorContext context) {
+    return TailStart.newBuilder()
+        .setCluster(context.config().cluster())
+        .setGroupId(context.state().groupId())
+        .setMirror(context.status().get())
+        .build();
   }
 
   private void handle(TailResponse response) throws ShippingException, IOException {

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.command.TermIndex;
 import io.quorate.command.UnknownEntryVersionException;
 import io.quorate.proto.internal.v1.TailEnd;
+import io.quorate.proto.internal.v1.TailStart;
 import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.ClusterStatus;
@@ -56,6 +57,7 @@ import org.slf4j.LoggerFactory;
 final class UpstreamSource implements MirrorSource {
   private static final Logger LOG = LoggerFactory.getLogger(UpstreamSource.class);
   private static final Duration FAILED_SYNC_DELAY = Duration.ofSeconds(2);
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_STATUS_TIMEOUT = Duration.ofSeconds(3);
 
   /** What the mirror is doing, in the terms of {@link MirrorStatus}. */
@@ -140,9 +142,15 @@ final class UpstreamSource implements MirrorSource {
       try {
         if (hasDiskSpace()) {
           preferred = connect(preferred);
+        } else if (activity.state().equals(MirrorReports.DISK_FULL)) {
+          reportSuspension();
+          continue;
         }
       } catch (UnknownEntryVersionException e) {
         halt(e);
+        while (!closed) {
+          reportSuspension();
+        }
         return;
       } catch (IOException | RuntimeException e) {
         onStorageFailure(e);
@@ -153,6 +161,17 @@ final class UpstreamSource implements MirrorSource {
         pause(delay.multipliedBy(ThreadLocalRandom.current().nextInt(50, 100)).dividedBy(100));
       }
     }
+  }
+
+  /**
+   * Sends this mirror's state to all upstreams, so that the cluster's status shows why it is not
+   * following. The upstreams end these streams. Blocks for {@link #REPORT_INTERVAL}.
+   */
+  private void reportSuspension() {
+    TailStart start = UpstreamSession.startMessage(context);
+    var streams = selector.all().stream().map(address -> client.tail(address, start)).toList();
+    pause(REPORT_INTERVAL);
+    streams.forEach(LogShippingClient.Tail::close);
   }
 
   /**
@@ -276,8 +295,10 @@ final class UpstreamSource implements MirrorSource {
       log.purge(0, state.local().durable().index());
       String reason =
           "the disk is full, so this mirror applies no entries; add space to node.data_dir";
-      activity = new Activity(MirrorStatusReporter.DISK_FULL, reason);
+      activity = new Activity(MirrorReports.DISK_FULL, reason);
       logOnce("disk", reason);
+    } else if (activity.state().equals(MirrorReports.DISK_FULL)) {
+      activity = new Activity(MirrorStatusReporter.DISCONNECTED, "");
     }
     if (failed && disk.hasReserve()) {
       state.reopen();
@@ -302,7 +323,7 @@ final class UpstreamSource implements MirrorSource {
     String reason =
         "%s. Until then, it serves its data as of %s"
             .formatted(cause.getMessage(), state.applied());
-    activity = new Activity(MirrorStatusReporter.HALTED, reason);
+    activity = new Activity(MirrorReports.HALTED, reason);
     session = null;
     LOG.error("this mirror has stopped following: {}", reason);
   }

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -86,13 +87,19 @@ class MirrorNodeTest {
     return node(name).follow(upstreams).start().awaitReady();
   }
 
-  /** Restarts a mirror so that it follows only an upstream that sends the given messages. */
+  /** Restarts a mirror so that it follows an upstream that sends the given messages. */
   private ScriptedUpstream script(
-      TestNode mirror, Function<MirrorStatus, TailResponse.Builder> message) throws Exception {
+      TestNode mirror, Function<MirrorStatus, TailResponse.Builder> message, String... laterUpstreams) throws Exception {
     var upstream = resources.add(new ScriptedUpstream(message.andThen(List::of)));
     mirror.close();
-    mirror.set("mirror.upstreams", upstream.start()).set("mirror.fallback", false).start();
+    String upstreams = String.join(",", Lists.asList(upstream.start(), laterUpstreams));
+    mirror.set("mirror.upstreams", upstreams).set("mirror.fallback", false).start();
     return upstream;
+  }
+
+  /** Waits until the cluster's status lists a mirror with the given state and reason. */
+  private static void awaitListed(TestNode member, String state, String reason) {
+    soon().until(() -> member.clusterStatus().getMirrorsList(), mirrors -> mirrors.stream().anyMatch(it -> it.getState().equals(state) && it.getReason().contains(reason)));
   }
 
   private static void assertContains(String expected, @Nullable String actual) {
@@ -293,8 +300,9 @@ class MirrorNodeTest {
                             .addEntries(
                                 ShippedEntry.newBuilder()
                                     .setTerm(position.getTerm())
-                                    .setData(data))));
+                                    .setData(data))), root.address());
     mirror.awaitState("halted", "upgrade this node");
+    awaitListed(root, "halted", "upgrade this node");
     assertEquals("first", mirror.get("key", EVENTUAL));
 
     mirror.close();
@@ -347,6 +355,7 @@ class MirrorNodeTest {
     Assumptions.assumeTrue(
         usable < 1L << 40, "the free space exceeds the highest disk.min_free_bytes");
     mirror.set("disk.min_free_bytes", "1TiB").start().awaitState("disk_full", "add space");
+    awaitListed(root, "disk_full", "add space");
     assertEquals("first", mirror.get("key", EVENTUAL));
   }
 
