@@ -141,7 +141,7 @@ final class RepositorySource implements MirrorSource {
   public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
     return CompletableFuture.failedFuture(
         RequestException.invalid(
-            "%s is a file-based replica, which cannot serve %s reads because it does not contact the cluster; use eventual consistency, or read from a member or a mirror"
+            "%s is a file-based replica, which cannot serve %s reads because it does not contact the cluster; set consistency=eventual (in Java, call consistency(Consistency.EVENTUAL) on the client builder), or read from a member or a mirror"
                 .formatted(name, level.name().toLowerCase(Locale.ROOT))));
   }
 
