@@ -1,6 +1,7 @@
 package io.quorate.server.backup;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Comparators;
 import com.google.common.io.ByteSource;
 import com.google.common.io.Closer;
 import java.io.Closeable;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -25,6 +27,7 @@ import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.AbortedException;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -49,6 +52,12 @@ final class S3Repository implements Repository {
 
   /** The maximum number of parts that S3 allows in one multipart upload. */
   private static final int MAX_PARTS = 10_000;
+
+  /**
+   * The time limit for one attempt to list one page. Every operation starts with a listing, so this
+   * limit determines how soon a server that does not respond is reported.
+   */
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(20);
 
   private final S3Client client;
   private final String bucket;
@@ -279,7 +288,7 @@ final class S3Repository implements Repository {
         () ->
             client
                 .listObjectsV2Paginator(
-                    list -> list.bucket(bucket).prefix(prefix + start).delimiter("/"))
+                    list -> list.bucket(bucket).prefix(prefix + start).delimiter("/").overrideConfiguration(this::limitListing))
                 .commonPrefixes()
                 .stream()
                 .map(CommonPrefix::prefix)
@@ -294,7 +303,7 @@ final class S3Repository implements Repository {
         "list objects",
         () ->
             client
-                .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + start))
+                .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + start).overrideConfiguration(this::limitListing))
                 .contents()
                 .stream()
                 .map(
@@ -346,6 +355,10 @@ final class S3Repository implements Repository {
     };
   }
 
+  private void limitListing(AwsRequestOverrideConfiguration.Builder request) {
+    request.apiCallAttemptTimeout(Comparators.min(LIST_TIMEOUT, uploads.partTimeout()));
+  }
+
   private void limitUpload(AwsRequestOverrideConfiguration.Builder request) {
     requireLock(request.apiCallAttemptTimeout(uploads.partTimeout()));
   }
@@ -392,6 +405,8 @@ final class S3Repository implements Repository {
     } else if (cause.startsWith("Unable to load credentials")) {
       return "no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,"
           + " select a profile with AWS_PROFILE, or attach an IAM role";
+    } else if (failure instanceof ApiCallAttemptTimeoutException || Throwables.getRootCause(failure) instanceof SocketTimeoutException) {
+      return "the request timed out; check the S3 server, its endpoint URL and the network";
     }
     String message = failure instanceof SdkException sdk ? sdk.rawMessage() : cause;
     return Objects.requireNonNullElse(message, cause);

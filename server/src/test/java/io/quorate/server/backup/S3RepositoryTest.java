@@ -294,6 +294,20 @@ class S3RepositoryTest {
 
   @Test
   @Timeout(30)
+  void anUnansweredListingDoesNotWaitForTheReadTimeout() throws IOException {
+    repository.write("objects/1", new byte[7]);
+    var endpoint = Map.of("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
+    var slow =
+        new S3Repository(
+            "s3://bucket/my cluster",
+            new S3Clients(endpoint, Map.of()).create(KEYS, Duration.ofMinutes(5)),
+            new S3Repository.Uploads(PART_BYTES, Duration.ofSeconds(1)));
+    unanswered.set(1);
+    assertEquals(Map.of("objects/1", 7L), slow.list("objects/"));
+  }
+
+  @Test
+  @Timeout(30)
   void retriesAStalledResponse() throws IOException {
     repository.put("objects/1", Files.write(temp.resolve("file"), new byte[7]));
     stalled.set(1);
