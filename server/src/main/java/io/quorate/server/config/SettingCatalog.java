@@ -90,7 +90,7 @@ final class SettingCatalog {
           new SettingDefault.Constant<>(HostNames.LOOPBACK),
           new SettingDefault.Derived<>(
               List.of(PRIMARY_ADDRESS, MirrorSettings.UPSTREAMS),
-              PRIMARY_ADDRESS.name(),
+              PRIMARY_ADDRESS.name() + " or " + MirrorSettings.UPSTREAMS.name(),
               settings -> HostNames.defaultListenHost(firstContact(settings))),
           "The address on which the gRPC, Raft and HTTP servers listen.");
   static final Setting<Integer> LISTEN_BASE_PORT =

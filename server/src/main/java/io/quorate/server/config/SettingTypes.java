@@ -51,7 +51,7 @@ final class SettingTypes {
   static final SettingType<String> REPOSITORY =
       LINE.where(
           "a directory or s3://BUCKET/PREFIX, without credentials",
-          text -> !text.matches("[\\w+]+://[^/]*[:@].*"));
+          text -> !text.matches("s3://[^/]*[:@].*|(?!s3://)[\\w+.-]+://.*"));
 
   /** The text that replaces a value that may be a secret. */
   static final String HIDDEN = "(hidden)";

@@ -29,6 +29,8 @@ class MirrorSettingsTest {
     "replication.role, primary, applies only to members",
     "node.role, witness, applies only to members",
     "mirror.repository, /backups, remove one of them",
+    "mirror.repository, gs://bucket/prefix, a directory or s3://BUCKET/PREFIX",
+    "backup.repository, file:///backups, a directory or s3://BUCKET/PREFIX",
     "mirror.upstreams, 127.0.0.1:7400, names only this node itself",
     "mirror.upstreams, n1, list of host:port"
   })
