@@ -356,7 +356,9 @@ public final class BackupStore {
         .orElseThrow(
             () ->
                 RequestException.notFound(
-                    "there is no backup on the current timeline in " + repository));
+                    catalog.backups().isEmpty()
+                        ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing".formatted(repository)
+                        : "there is no backup on the current timeline in " + repository));
   }
 
   /**

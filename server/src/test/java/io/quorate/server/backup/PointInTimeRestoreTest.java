@@ -55,6 +55,18 @@ class PointInTimeRestoreTest {
   }
 
   @Test
+  void anArchiveWithoutABaseBackupSaysWhatIsMissing() throws Exception {
+    var bare = BackupStore.open(temp.resolve("bare").toString(), null, ProgressListener.NONE);
+    try (var other = new ScriptedArchive(temp.resolve("other"), bare)) {
+      other.put("a");
+      other.archive();
+    }
+    var failure = assertThrows(RequestException.class, () -> RestorePlanner.of(bare).latest());
+    String message = failure.error().getMessage();
+    assertTrue(message.contains("cannot be restored without one"), message);
+  }
+
+  @Test
   void restoresEveryIndexAndTimeAcrossTermsAndBackups() throws Exception {
     List<Mark> marks = new ArrayList<>(List.of(cluster.put("a"), cluster.put("b")));
     cluster.archive();
