@@ -141,7 +141,8 @@ class FileReplicaTest {
     assertEquals(1, fullCopies(replica));
     assertContains(send(sourcePort, "POST", "/reload"), "409 ", "not a file-based replica");
     assertContains(send(port, "GET", "/kv/get/k?consistency=linearizable"), "400 ", "eventual");
-    var refused = assertThrows(InvalidArgumentException.class, () -> replica.client().kv().get("k"));
+    var refused =
+        assertThrows(InvalidArgumentException.class, () -> replica.client().kv().get("k"));
     assertContains(String.valueOf(refused.getMessage()), "consistency(Consistency.EVENTUAL)");
     assertThrows(UnsafeOperationException.class, () -> replica.client().kv().put("k", "v"));
 

@@ -357,7 +357,8 @@ public final class BackupStore {
             () ->
                 RequestException.notFound(
                     catalog.backups().isEmpty()
-                        ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing".formatted(repository)
+                        ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing"
+                            .formatted(repository)
                         : "there is no backup on the current timeline in " + repository));
   }
 

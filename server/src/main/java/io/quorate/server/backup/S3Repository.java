@@ -288,7 +288,11 @@ final class S3Repository implements Repository {
         () ->
             client
                 .listObjectsV2Paginator(
-                    list -> list.bucket(bucket).prefix(prefix + start).delimiter("/").overrideConfiguration(this::limitListing))
+                    list ->
+                        list.bucket(bucket)
+                            .prefix(prefix + start)
+                            .delimiter("/")
+                            .overrideConfiguration(this::limitListing))
                 .commonPrefixes()
                 .stream()
                 .map(CommonPrefix::prefix)
@@ -303,7 +307,11 @@ final class S3Repository implements Repository {
         "list objects",
         () ->
             client
-                .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + start).overrideConfiguration(this::limitListing))
+                .listObjectsV2Paginator(
+                    list ->
+                        list.bucket(bucket)
+                            .prefix(prefix + start)
+                            .overrideConfiguration(this::limitListing))
                 .contents()
                 .stream()
                 .map(
@@ -405,7 +413,8 @@ final class S3Repository implements Repository {
     } else if (cause.startsWith("Unable to load credentials")) {
       return "no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,"
           + " select a profile with AWS_PROFILE, or attach an IAM role";
-    } else if (failure instanceof ApiCallAttemptTimeoutException || Throwables.getRootCause(failure) instanceof SocketTimeoutException) {
+    } else if (failure instanceof ApiCallAttemptTimeoutException
+        || Throwables.getRootCause(failure) instanceof SocketTimeoutException) {
       return "the request timed out; check the S3 server, its endpoint URL and the network";
     }
     String message = failure instanceof SdkException sdk ? sdk.rawMessage() : cause;

@@ -162,7 +162,9 @@ public final class TailStream {
     shipper.onStarted(this);
     if (List.of(MirrorReports.DISK_FULL, MirrorReports.HALTED).contains(mirror.getState())) {
       var status = mirror.toBuilder();
-      shipper.tracker().onSuspended((mirror.getUpstream().isEmpty() ? withUpstream(status) : status).build());
+      shipper
+          .tracker()
+          .onSuspended((mirror.getUpstream().isEmpty() ? withUpstream(status) : status).build());
       throw unavailable("the mirror is in the state %s".formatted(mirror.getState()));
     }
     if (request.getGroupId().isEmpty()) {

@@ -111,6 +111,14 @@ final class FullSync implements AutoCloseable {
 
   private void saveDiscardedWrites(long commonIndex, long leaderTerm) {
     long last = state.applied().index();
+    if (commonIndex >= last) {
+      // The common index is only an upper bound, and is useless after an undone restore.
+      LOG.warn(
+          "the cluster has discarded log entries up to {} that this mirror had applied; the members"
+              + " have saved their effects (see `quorate rollback list`)",
+          last);
+      return;
+    }
     try (StateView view = state.inspect()) {
       LOG.warn(
           "the cluster has discarded the log entries from {} to {} that this mirror had applied;"

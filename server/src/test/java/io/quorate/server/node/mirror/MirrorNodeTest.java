@@ -89,7 +89,10 @@ class MirrorNodeTest {
 
   /** Restarts a mirror so that it follows an upstream that sends the given messages. */
   private ScriptedUpstream script(
-      TestNode mirror, Function<MirrorStatus, TailResponse.Builder> message, String... laterUpstreams) throws Exception {
+      TestNode mirror,
+      Function<MirrorStatus, TailResponse.Builder> message,
+      String... laterUpstreams)
+      throws Exception {
     var upstream = resources.add(new ScriptedUpstream(message.andThen(List::of)));
     mirror.close();
     String upstreams = String.join(",", Lists.asList(upstream.start(), laterUpstreams));
@@ -99,7 +102,13 @@ class MirrorNodeTest {
 
   /** Waits until the cluster's status lists a mirror with the given state and reason. */
   private static void awaitListed(TestNode member, String state, String reason) {
-    soon().until(() -> member.clusterStatus().getMirrorsList(), mirrors -> mirrors.stream().anyMatch(it -> it.getState().equals(state) && it.getReason().contains(reason)));
+    soon()
+        .until(
+            () -> member.clusterStatus().getMirrorsList(),
+            mirrors ->
+                mirrors.stream()
+                    .anyMatch(
+                        it -> it.getState().equals(state) && it.getReason().contains(reason)));
   }
 
   private static void assertContains(String expected, @Nullable String actual) {
@@ -300,7 +309,8 @@ class MirrorNodeTest {
                             .addEntries(
                                 ShippedEntry.newBuilder()
                                     .setTerm(position.getTerm())
-                                    .setData(data))), root.address());
+                                    .setData(data))),
+            root.address());
     mirror.awaitState("halted", "upgrade this node");
     awaitListed(root, "halted", "upgrade this node");
     assertEquals("first", mirror.get("key", EVENTUAL));
