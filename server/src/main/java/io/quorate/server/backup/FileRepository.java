@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -36,13 +37,17 @@ final class FileRepository implements Repository {
   public void put(String name, Path file) throws IOException {
     Path target = root.resolve(name);
     DurableFiles.createDirectories(target.resolveSibling(""));
-    Path source = file;
-    if (!Files.getFileStore(file).equals(Files.getFileStore(target.resolveSibling("")))) {
-      source = target.resolveSibling(target.getFileName() + PARTIAL);
-      Files.copy(file, source, StandardCopyOption.REPLACE_EXISTING);
+    DurableFiles.sync(file);
+    try {
+      DurableFiles.rename(file, target);
+    } catch (AtomicMoveNotSupportedException e) {
+      // The file is on another mount. Comparing file stores cannot predict this, because two bind
+      // mounts of one file system have equal stores.
+      Path partial = target.resolveSibling(target.getFileName() + PARTIAL);
+      Files.copy(file, partial, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.sync(partial);
+      DurableFiles.rename(partial, target);
     }
-    DurableFiles.sync(source);
-    DurableFiles.rename(source, target);
   }
 
   @Override
