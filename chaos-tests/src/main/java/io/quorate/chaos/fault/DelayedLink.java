@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
  * time, which also reorders frames. It replaces netem on kernels that lack it. A dedicated thread
  * forwards the frames.
  */
-final class DelayedLink implements AutoCloseable {
+public final class DelayedLink implements AutoCloseable {
   private static final String DEVICE = "/dev/net/tun";
   private static final int O_RDWR_NONBLOCK = 2 | 2048;
   private static final long TUNSETIFF = 0x4004_54caL;
@@ -80,7 +80,8 @@ final class DelayedLink implements AutoCloseable {
    * Creates two TAP devices, named {@code left} and {@code right}. A frame that is sent to one
    * device comes out of the other after {@code delay} plus a random time of up to {@code jitter}.
    */
-  DelayedLink(String left, String right, Duration delay, Duration jitter, SplittableRandom random) {
+  public DelayedLink(
+      String left, String right, Duration delay, Duration jitter, SplittableRandom random) {
     this.delayNanos = delay.toNanos();
     this.jitterNanos = jitter.toNanos();
     this.random = random;
