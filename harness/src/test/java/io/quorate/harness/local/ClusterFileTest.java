@@ -29,15 +29,15 @@ class ClusterFileTest {
         {
           "nodes": [
             {"id": "n1", "pid": 4711, "started_ms": 99, "learner": true, "witness": false,
-             "grpc": "127.0.0.1:7400", "raft": "127.0.0.1:7401", "http": "127.0.0.1:7402",
+             "promoted": false, "grpc": "127.0.0.1:7400", "raft": "127.0.0.1:7401", "http": "127.0.0.1:7402",
              "data_dir": "DIR/n1/data", "log": "DIR/n1/node.log", "config": "DIR/n1/quorate.yaml"},
             {"id": "n2", "pid": null, "started_ms": null, "learner": false, "witness": true,
-             "grpc": "127.0.0.1:7410", "raft": "127.0.0.1:7411", "http": "127.0.0.1:7412",
+             "promoted": false, "grpc": "127.0.0.1:7410", "raft": "127.0.0.1:7411", "http": "127.0.0.1:7412",
              "data_dir": "DIR/n2/data", "log": "DIR/n2/node.log", "config": "DIR/n2/quorate.yaml"}
           ],
           "mirrors": [
             {"id": "m1", "pid": 4712, "started_ms": 98, "learner": false, "witness": false,
-             "grpc": "127.0.0.1:7420", "raft": null, "http": "127.0.0.1:7422",
+             "promoted": false, "grpc": "127.0.0.1:7420", "raft": null, "http": "127.0.0.1:7422",
              "data_dir": "DIR/m1/data", "log": "DIR/m1/node.log", "config": "DIR/m1/quorate.yaml"}
           ],
           "mode": "consensus", "base_port": 7400, "tls": true, "settings": {"preset": "wan"}
