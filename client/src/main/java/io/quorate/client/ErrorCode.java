@@ -65,6 +65,12 @@ public enum ErrorCode {
   UNAUTHENTICATED,
   /** The caller lacks a permission that the request needs. */
   PERMISSION_DENIED,
+  /** The changes after a watch cursor are no longer retained. */
+  CURSOR_EXPIRED,
+  /** The client has seen state that a restore or a forced promotion has discarded. */
+  ROLLED_BACK,
+  /** The collection's embedder is unreachable or returned an invalid response. */
+  EMBEDDER_FAILED,
   /** The calling thread was interrupted. Only the client uses this code. */
   CANCELLED
 }

@@ -21,6 +21,9 @@ import java.util.Optional;
 public abstract sealed class QuorateException extends RuntimeException
     permits AbortedException,
         CancelledException,
+        EmbedderFailedException,
+        RolledBackException,
+        CursorExpiredException,
         ConcernNotMetException,
         DataCorruptException,
         DiskFullException,

@@ -22,7 +22,7 @@ public record Entry(
    * state from an entry. The semantics of existing versions must never change, because all nodes
    * must agree on them.
    */
-  public static final int VERSION = 8;
+  public static final int VERSION = 9;
 
   /**
    * The first log entry format version that stores all of an entry's results for a client session
@@ -87,6 +87,9 @@ public record Entry(
    * sessions and leases have owners.
    */
   public static final int ACCESS_CONTROL = 8;
+
+  /** The first log entry format version in which writes have revisions. */
+  public static final int REVISIONS = 9;
 
   public Entry {
     if (version < 1 || version > VERSION) {

@@ -141,7 +141,8 @@ public final class EntryCodec {
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
-      case KIND_NOT_SET ->
+      // TODO(49): implement EXPIRE_KEYS, EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES.
+      case EXPIRE_KEYS, EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

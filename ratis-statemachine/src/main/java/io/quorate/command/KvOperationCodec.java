@@ -138,7 +138,8 @@ final class KvOperationCodec {
       case GET -> new Get(bytes(wire.getGet().getKey()));
       case PUT_DOCUMENTS -> DocumentOperationCodec.decode(wire.getPutDocuments());
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
-      case KIND_NOT_SET ->
+      // TODO(49): implement UPDATE_DOCUMENTS.
+      case UPDATE_DOCUMENTS, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "transaction operation is empty or has a type that this version does not support");
     };
@@ -184,7 +185,8 @@ final class KvOperationCodec {
       case EXISTS ->
           compare(collection, wire, Compare.Target.EXISTS, wire.getExists() ? 1 : 0, null);
       case VALUE -> compare(collection, wire, Compare.Target.VALUE, 0, bytes(wire.getValue()));
-      case DOCUMENT, TARGET_NOT_SET ->
+      // TODO(49): implement REVISION, CREATE_REVISION.
+      case REVISION, CREATE_REVISION, DOCUMENT, TARGET_NOT_SET ->
           throw new InvalidCommandException(
               "compare has no target, or has a target that this version does not support");
     };

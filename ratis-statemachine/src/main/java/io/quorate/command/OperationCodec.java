@@ -69,7 +69,8 @@ public final class OperationCodec {
           new DocumentOperation.DropCollection(wire.getDropCollection().getName());
       case PUT_DOCUMENTS -> DocumentOperationCodec.decode(wire.getPutDocuments());
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
-      case KIND_NOT_SET ->
+      // TODO(49): implement UPDATE_DOCUMENTS, ALTER_COLLECTION.
+      case UPDATE_DOCUMENTS, ALTER_COLLECTION, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "the operation is empty or has a type that this version does not support");
     };

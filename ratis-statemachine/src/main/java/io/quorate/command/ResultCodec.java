@@ -141,7 +141,8 @@ public final class ResultCodec {
           new Result.DocumentsDeleted(
               wire.getDeleteDocuments().getDeleted(), wire.getDeleteDocuments().getRemaining());
       case EMPTY -> new Result.Done();
-      case KIND_NOT_SET ->
+      // TODO(49): implement UPDATE_DOCUMENTS.
+      case UPDATE_DOCUMENTS, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "the result is empty or has a type that this version does not support");
     };

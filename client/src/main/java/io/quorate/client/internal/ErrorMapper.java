@@ -5,6 +5,9 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.AbortedException;
 import io.quorate.client.CancelledException;
+import io.quorate.client.CursorExpiredException;
+import io.quorate.client.EmbedderFailedException;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.DataCorruptException;
 import io.quorate.client.DiskFullException;
@@ -87,6 +90,9 @@ final class ErrorMapper {
       case WRONG_CLUSTER -> new WrongClusterException(failure);
       case UNAUTHENTICATED -> new UnauthenticatedException(failure);
       case PERMISSION_DENIED -> new PermissionDeniedException(failure);
+      case CURSOR_EXPIRED -> new CursorExpiredException(failure);
+      case ROLLED_BACK -> new RolledBackException(failure);
+      case EMBEDDER_FAILED -> new EmbedderFailedException(failure);
       case CANCELLED -> new CancelledException(failure);
     };
   }
@@ -111,6 +117,7 @@ final class ErrorMapper {
     return switch (code) {
       case ERROR_CODE_UNSPECIFIED, UNRECOGNIZED -> ErrorCode.INTERNAL;
       case ALREADY_EXISTS -> ErrorCode.PRECONDITION_FAILED;
+      case IDEMPOTENCY_KEY_REUSED -> ErrorCode.INVALID_ARGUMENT;
       default -> ErrorCode.valueOf(code.name());
     };
   }
@@ -140,7 +147,11 @@ final class ErrorMapper {
           DISK_FULL,
           WRONG_CLUSTER,
           UNAUTHENTICATED,
-          PERMISSION_DENIED ->
+          PERMISSION_DENIED,
+          CURSOR_EXPIRED,
+          ROLLED_BACK,
+          IDEMPOTENCY_KEY_REUSED,
+          EMBEDDER_FAILED ->
           Outcome.NOT_APPLIED;
       case CONCERN_NOT_MET -> Outcome.APPLIED;
       default -> Outcome.UNKNOWN;

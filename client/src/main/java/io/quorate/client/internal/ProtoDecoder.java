@@ -136,7 +136,8 @@ final class ProtoDecoder {
       case DELETE_DOCUMENTS ->
           new OpResult.DeleteDocuments(
               result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
-      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+      // TODO(49): implement UPDATE_DOCUMENTS.
+      case UPDATE_DOCUMENTS, SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
     };
   }
 

@@ -58,6 +58,8 @@ public interface WriteApi {
           DROP_COLLECTION,
           PUT_DOCUMENTS,
           DELETE_DOCUMENTS,
+          UPDATE_DOCUMENTS,
+          ALTER_COLLECTION,
           KIND_NOT_SET ->
           false;
     };

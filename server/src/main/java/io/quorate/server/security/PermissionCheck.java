@@ -57,7 +57,8 @@ record PermissionCheck(Identity caller) {
       case DROP_COLLECTION -> collection(ADMIN, operation.getDropCollection().getName());
       case PUT_DOCUMENTS -> putDocuments(operation.getPutDocuments());
       case DELETE_DOCUMENTS -> deleteDocuments(operation.getDeleteDocuments());
-      case KIND_NOT_SET -> throw unsupported();
+      // TODO(49): implement UPDATE_DOCUMENTS, ALTER_COLLECTION.
+      case UPDATE_DOCUMENTS, ALTER_COLLECTION, KIND_NOT_SET -> throw unsupported();
     };
   }
 
@@ -75,7 +76,8 @@ record PermissionCheck(Identity caller) {
       case QUERY_DOCUMENTS -> collection(READ, read.getQueryDocuments().getCollection());
       case SEARCH_DOCUMENTS -> collection(READ, read.getSearchDocuments().getCollection());
       case LIST_CHANGES -> rule(Rule.CLUSTER_ADMIN);
-      case KIND_NOT_SET -> throw unsupported();
+      // TODO(49): implement COUNT_DOCUMENTS.
+      case COUNT_DOCUMENTS, KIND_NOT_SET -> throw unsupported();
     };
   }
 
@@ -95,7 +97,7 @@ record PermissionCheck(Identity caller) {
 
   private boolean compare(Compare compare) {
     return switch (compare.getTargetCase()) {
-      case VERSION, CREATE_INDEX, MODIFY_INDEX, VALUE, EXISTS, LEASE_ID ->
+      case VERSION, CREATE_INDEX, MODIFY_INDEX, VALUE, EXISTS, LEASE_ID, REVISION, CREATE_REVISION ->
           key(READ, compare.getKey());
       case DOCUMENT -> {
         if (compare.getDocument().getCompare().hasDocument()) {
@@ -115,7 +117,8 @@ record PermissionCheck(Identity caller) {
       case GET -> key(READ, step.getGet().getKey());
       case PUT_DOCUMENTS -> putDocuments(step.getPutDocuments());
       case DELETE_DOCUMENTS -> deleteDocuments(step.getDeleteDocuments());
-      case KIND_NOT_SET -> throw unsupported();
+      // TODO(49): implement UPDATE_DOCUMENTS.
+      case UPDATE_DOCUMENTS, KIND_NOT_SET -> throw unsupported();
     };
   }
 

@@ -81,7 +81,8 @@ sealed interface ReadQuery {
         yield new Changes(list);
       }
       case SCAN -> throw new IllegalArgumentException("a scan is not a query");
-      case KIND_NOT_SET ->
+      // TODO(49): implement COUNT_DOCUMENTS.
+      case COUNT_DOCUMENTS, KIND_NOT_SET ->
           throw RequestException.invalid(
               "the read request is empty or has a type that this version does not support");
     };

@@ -13,13 +13,14 @@ final class DiskGrowthClassifier {
 
   static boolean needsSpace(Operation operation) {
     return switch (operation.getKindCase()) {
-      case PUT, LEASE_GRANT, CREATE_COLLECTION, PUT_DOCUMENTS -> true;
+      case PUT, LEASE_GRANT, CREATE_COLLECTION, PUT_DOCUMENTS, UPDATE_DOCUMENTS -> true;
+      case ALTER_COLLECTION -> operation.getAlterCollection().getAddIndexesCount() > 0;
       case TRANSACTION ->
           Stream.of(
                   operation.getTransaction().getThenList(),
                   operation.getTransaction().getOtherwiseList())
               .flatMap(List::stream)
-              .anyMatch(step -> step.hasPut() || step.hasPutDocuments());
+              .anyMatch(step -> step.hasPut() || step.hasPutDocuments() || step.hasUpdateDocuments());
       case DELETE,
           DELETE_RANGE,
           LEASE_KEEP_ALIVE,

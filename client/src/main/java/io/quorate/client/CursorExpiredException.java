@@ -1,0 +1,15 @@
+package io.quorate.client;
+
+/** Indicates that the changes after a watch cursor are no longer retained. */
+public final class CursorExpiredException extends QuorateException {
+  private static final long serialVersionUID = 1;
+
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public CursorExpiredException(ErrorDetails details) {
+    super(details);
+  }
+}
