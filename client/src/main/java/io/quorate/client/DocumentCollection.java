@@ -438,6 +438,14 @@ public interface DocumentCollection {
   SearchResult search(float[] vector, String text, SearchOptions options);
 
   /**
+   * Prepares a watch on the documents of this collection, which need not exist yet. Does not
+   * contact the cluster.
+   *
+   * @return a builder that starts the watch with this view's settings
+   */
+  WatchBuilder watch();
+
+  /**
    * Returns a view of this collection that computes vectors from text.
    *
    * @param embedder the embedder, whose vectors must have the collection's dimension

@@ -443,6 +443,42 @@ public interface Kv {
   ScanPage scanPage(ScanOptions options, String page);
 
   /**
+   * Prepares a watch on one key, which need not exist. Does not contact the cluster.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return a builder that starts the watch with this view's settings
+   */
+  WatchBuilder watch(Bytes key);
+
+  /**
+   * Prepares a watch on one string key, which need not exist. Does not contact the cluster.
+   *
+   * @param key the key, 1 to 4,096 bytes
+   * @return a builder that starts the watch with this view's settings
+   */
+  default WatchBuilder watch(String key) {
+    return watch(Bytes.utf8(key));
+  }
+
+  /**
+   * Prepares a watch on all keys that start with a prefix. Does not contact the cluster.
+   *
+   * @param prefix the key prefix; an empty prefix matches all keys
+   * @return a builder that starts the watch with this view's settings
+   */
+  WatchBuilder watchPrefix(Bytes prefix);
+
+  /**
+   * Prepares a watch on all keys that start with a string prefix. Does not contact the cluster.
+   *
+   * @param prefix the key prefix; an empty prefix matches all keys
+   * @return a builder that starts the watch with this view's settings
+   */
+  default WatchBuilder watchPrefix(String prefix) {
+    return watchPrefix(Bytes.utf8(prefix));
+  }
+
+  /**
    * Executes a transaction atomically.
    *
    * <p>A failed comparison is not an error: the {@code otherwise} branch runs, and {@link

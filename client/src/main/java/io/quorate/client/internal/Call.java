@@ -75,6 +75,10 @@ final class Call {
     this.request = request;
     this.scope = scope;
     this.dueAt = deadline();
+    if (request instanceof Request.Watch watch) {
+      failedNodes.addAll(watch.failedNodes());
+      lastNode = watch.lastNode();
+    }
   }
 
   boolean isWrite() {

@@ -215,7 +215,7 @@ final class CallDispatcher implements Connection.Events {
       scheduleCheck(call);
       return;
     }
-    if (call.request instanceof Request.Connection) {
+    if (call.request instanceof Request.Connection || call.request instanceof Request.Watch) {
       connection.handOut();
       complete(call, new Response(Reply.getDefaultInstance(), connection, null));
       return;

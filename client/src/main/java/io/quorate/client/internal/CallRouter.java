@@ -39,6 +39,9 @@ final class CallRouter {
     if (call.request instanceof Request.Read read) {
       return pickForRead(call, read.preference());
     }
+    if (call.request instanceof Request.Watch watch) {
+      return pickForRead(call, watch.preference());
+    }
     var last =
         call.request instanceof Request.Connection connection
             ? members.at(connection.except())

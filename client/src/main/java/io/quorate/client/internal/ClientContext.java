@@ -46,6 +46,9 @@ final class ClientContext {
    */
   final Set<LeaseRenewer> renewers = ConcurrentHashMap.newKeySet();
 
+  /** The watches that are still running, so that closing the client can end them. */
+  final Set<WatchCall> watches = ConcurrentHashMap.newKeySet();
+
   private final InFlightLimiter limiter;
 
   ClientContext(ClientSettings settings, ChannelSecurity security, @Nullable Executor callbacks) {

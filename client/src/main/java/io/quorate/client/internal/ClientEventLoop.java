@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns a client's threads, all of which are daemon threads. A single event loop runs all calls,
  * connections, timers and socket I/O. A separate callback thread completes the application's
- * futures, so that application code cannot stall the event loop. DNS lookups also run on their own
- * threads.
+ * futures, so that application code cannot stall the event loop. DNS lookups and watch listeners
+ * also run on their own threads.
  */
 final class ClientEventLoop {
   private static final Logger log = LoggerFactory.getLogger(ClientEventLoop.class);
@@ -29,6 +29,8 @@ final class ClientEventLoop {
       Executors.newCachedThreadPool(daemonThreads("quorate-client-dns"));
   private final ExecutorService defaultCallbacks =
       Executors.newSingleThreadExecutor(daemonThreads("quorate-client-callbacks"));
+  private final ExecutorService watchExecutor =
+      Executors.newCachedThreadPool(daemonThreads("quorate-client-watch"));
   private final Executor callbacks;
 
   /**
@@ -62,6 +64,11 @@ final class ClientEventLoop {
 
   Executor dnsExecutor() {
     return dnsExecutor;
+  }
+
+  /** Returns the default executor of watch listeners, on which a slow one delays nothing else. */
+  Executor watchExecutor() {
+    return watchExecutor;
   }
 
   /**
@@ -133,5 +140,6 @@ final class ClientEventLoop {
     dnsExecutor.shutdown();
     var unused = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     defaultCallbacks.shutdown();
+    watchExecutor.shutdown();
   }
 }

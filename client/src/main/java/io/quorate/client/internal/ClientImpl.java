@@ -127,6 +127,7 @@ public final class ClientImpl implements QuorateClient {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    context.watches.forEach(WatchCall::close);
     var sessionClosed = new CountDownLatch(1);
     var submitted = context.loop.tryExecute(() -> closeSession(sessionClosed));
     await(submitted ? sessionClosed : new CountDownLatch(0), CLOSE_TIMEOUT);
@@ -145,6 +146,8 @@ public final class ClientImpl implements QuorateClient {
     // Stop the background lease renewers explicitly. The client is now closed, so their timers
     // will never fire and they would not stop by themselves.
     context.renewers.forEach(LeaseRenewer::close);
+    // Another thread may have started a watch while the client was closing.
+    context.watches.forEach(WatchCall::close);
     if (log != null) {
       log.close();
     }

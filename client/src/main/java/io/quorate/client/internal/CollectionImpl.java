@@ -15,9 +15,11 @@ import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
+import io.quorate.client.WatchBuilder;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteDocumentsResult;
 import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.WatchRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,12 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   @Override
   public DocumentCollection withTimeout(Duration timeout) {
     return with(callOptions.with(timeout));
+  }
+
+  @Override
+  public WatchBuilder watch() {
+    return new WatchBuilderImpl(
+        context, callOptions, WatchRequest.newBuilder().setCollection(calls.name()));
   }
 
   private <T> T run(long bytes, Function<CallScope, CompletableFuture<T>> body) {

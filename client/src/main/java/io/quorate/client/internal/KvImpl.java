@@ -19,8 +19,10 @@ import io.quorate.client.ScanOptions;
 import io.quorate.client.ScanPage;
 import io.quorate.client.Transaction;
 import io.quorate.client.TransactionResult;
+import io.quorate.client.WatchBuilder;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
+import io.quorate.proto.v1.WatchRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +124,18 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   public ScanPage scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
     return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
+  }
+
+  @Override
+  public WatchBuilder watch(Bytes key) {
+    return new WatchBuilderImpl(
+        context, callOptions, WatchRequest.newBuilder().setKey(ProtoEncoder.bytes(key)));
+  }
+
+  @Override
+  public WatchBuilder watchPrefix(Bytes prefix) {
+    return new WatchBuilderImpl(
+        context, callOptions, WatchRequest.newBuilder().setPrefix(ProtoEncoder.bytes(prefix)));
   }
 
   @Override

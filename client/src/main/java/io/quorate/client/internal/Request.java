@@ -4,6 +4,7 @@ import io.quorate.client.ReadPreference;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The request that a {@link Call} sends to the cluster. */
@@ -40,4 +41,12 @@ sealed interface Request {
    * nothing is sent to the server. The node at the address {@code except} is avoided if possible.
    */
   record Connection(String except) implements Request {}
+
+  /**
+   * Asks the dispatcher to pick a connection for a watch, as it would for a read; nothing is sent
+   * to the server. The nodes on which the watch has failed are avoided if possible, above all the
+   * last one.
+   */
+  record Watch(ReadPreference preference, Set<Endpoint> failedNodes, @Nullable Endpoint lastNode)
+      implements Request {}
 }
