@@ -29,6 +29,6 @@ public interface Checker {
         new ListAppendChecker(),
         new MutualExclusionChecker(),
         new ScanSnapshotChecker(),
-        new ChangeFeedChecker());
+        new WatchChecker());
   }
 }

@@ -4,15 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.checker.history.Outcome;
 import io.quorate.history.OperationKind;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the counter, bank, lock, scan and change feed checkers with valid histories and with each
- * kind of violation.
+ * Tests the counter, bank, lock and scan checkers with valid histories and with each kind of
+ * violation.
  */
 class WorkloadCheckersTest {
   private static void assertKinds(Checker checker, HistoryBuilder ops, String... kinds) {
@@ -119,36 +117,5 @@ class WorkloadCheckersTest {
         new ScanSnapshotChecker(),
         page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "b"),
         "scan-order");
-  }
-
-  private static HistoryBuilder feed(HistoryBuilder ops, String session, long... numbers) {
-    var changes = new ArrayList<Object>();
-    Arrays.stream(numbers).forEach(each -> changes.add(List.of(each / 10, each % 10)));
-    var from = ops.list().size() * 10L;
-    return ops.on(null, OperationKind.FEED, null, changes, Outcome.OK, from, from + 1)
-        .session(session, "linearizable");
-  }
-
-  @Test
-  void detectsDuplicateAndReorderedChanges() {
-    assertKinds(
-        new ChangeFeedChecker(), feed(feed(new HistoryBuilder(), "a", 10, 11, 30), "a", 31, 50));
-    assertKinds(
-        new ChangeFeedChecker(),
-        feed(feed(new HistoryBuilder(), "a", 10, 11), "a", 11),
-        "feed-duplicate");
-    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 30, 10), "feed-order");
-  }
-
-  @Test
-  void detectsFeedGaps() {
-    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 10, 12), "feed-gap");
-    assertKinds(new ChangeFeedChecker(), feed(new HistoryBuilder(), "a", 10, 31), "feed-gap");
-    assertKinds(
-        new ChangeFeedChecker(),
-        feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 10, 30),
-        "feed-gap");
-    assertKinds(
-        new ChangeFeedChecker(), feed(feed(new HistoryBuilder(), "a", 10, 20, 30), "b", 20));
   }
 }

@@ -47,8 +47,18 @@ public final class OperationKind {
   /** Reads one page of a scan. The result is the list of the page's keys, in order. */
   public static final String SCAN = "scan";
 
-  /** Reads a batch from a change feed. The result is a list of {@code [index, position]} pairs. */
-  public static final String FEED = "feed";
+  /**
+   * Changes several keys atomically. The value is a list of {@code [key, value]}, in which a null
+   * value is a delete. The {@code index} of the completion is the revision.
+   */
+  public static final String COMMIT = "commit";
+
+  /**
+   * Receives a batch from a watch on the prefix that the key names. The result is a list of {@code
+   * [revision, key, value, last in transaction]}. The optional {@code index} is the revision of a
+   * progress mark that follows the events.
+   */
+  public static final String WATCH = "watch";
 
   /**
    * Marks a key whose history is incomplete because the recorder could not keep up, so the key

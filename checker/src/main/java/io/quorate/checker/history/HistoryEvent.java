@@ -109,10 +109,14 @@ record HistoryEvent(
       require(
           value instanceof List<?> keys && keys.stream().allMatch(String.class::isInstance),
           "a scan page must be a list of keys");
-    } else if (f.equals(OperationKind.FEED) && type.equals("ok")) {
+    } else if (f.equals(OperationKind.COMMIT) && invoked) {
       require(
-          value instanceof List<?> list && list.stream().allMatch(HistoryEvent::isPosition),
-          "a feed batch must be a list of [index,position]");
+          value instanceof List<?> list && list.stream().allMatch(HistoryEvent::isChange),
+          "the value of a commit must be a list of [key,value]");
+    } else if (f.equals(OperationKind.WATCH) && type.equals("ok")) {
+      require(
+          value instanceof List<?> list && list.stream().allMatch(HistoryEvent::isWatchEvent),
+          "a watch batch must be a list of [revision,key,value,last]");
     } else if (f.equals(OperationKind.TXN) && (invoked || value != null)) {
       require(
           value instanceof List<?> list && list.stream().allMatch(HistoryEvent::isMicroOperation),
@@ -120,10 +124,16 @@ record HistoryEvent(
     }
   }
 
-  private static boolean isPosition(@Nullable Object element) {
-    return element instanceof List<?> pair
-        && pair.size() == 2
-        && pair.stream().allMatch(Long.class::isInstance);
+  private static boolean isChange(@Nullable Object element) {
+    return element instanceof List<?> pair && pair.size() == 2 && pair.get(0) instanceof String;
+  }
+
+  private static boolean isWatchEvent(@Nullable Object element) {
+    return element instanceof List<?> event
+        && event.size() == 4
+        && event.get(0) instanceof Long
+        && event.get(1) instanceof String
+        && event.get(3) instanceof Boolean;
   }
 
   private static boolean isMicroOperation(@Nullable Object element) {

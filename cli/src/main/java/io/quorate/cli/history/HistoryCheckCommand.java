@@ -30,8 +30,8 @@ import picocli.CommandLine.Parameters;
     name = "check",
     description = {
       "Checks a recorded history for consistency violations: linearizability, session guarantees,",
-      "bounded staleness, counters, bank totals, list-append transactions, locks, scans and change"
-          + " feeds.",
+      "bounded staleness, counters, bank totals, list-append transactions, locks, scans and"
+          + " watches.",
       "Multiple files are merged into one history; their timestamps must come from the same clock.",
       "Exit codes: 0 valid; 1 violation found; 2 malformed history; 4 result unknown."
     },
