@@ -86,6 +86,7 @@ final class FakeCluster implements AutoCloseable {
 
   final FakeGroup group = new FakeGroup();
   final FakeAuth auth = new FakeAuth();
+  final FakeWatch watch = new FakeWatch();
   private final List<FakeNode> nodes = new ArrayList<>();
   private final List<FakeNode> mirrors = new CopyOnWriteArrayList<>();
   private final List<FakeNode> removed = new CopyOnWriteArrayList<>();

@@ -122,6 +122,7 @@ final class FakeNode {
               .intercept(cluster.group)
               .intercept(new CallerRecorder())
               .addService(cluster.auth)
+              .addService(cluster.watch.servedBy(this))
               .addService(new KvService())
               .addService(new ClusterService())
               .build()
