@@ -17,6 +17,7 @@ import io.quorate.cli.data.ResolveCommand;
 import io.quorate.cli.data.RollbackCommand;
 import io.quorate.cli.data.ScrubCommand;
 import io.quorate.cli.data.TxnCommand;
+import io.quorate.cli.data.WatchCommand;
 import io.quorate.cli.drill.DrillCommand;
 import io.quorate.cli.history.HistoryCommand;
 import io.quorate.cli.local.DownCommand;
@@ -58,6 +59,7 @@ final class SubcommandRegistry {
     ALL.put("server", ServerCommand::new);
     ALL.put("config", ConfigCommand::new);
     ALL.put("kv", KvCommand::new);
+    ALL.put("watch", WatchCommand::new);
     ALL.put("lease", LeaseCommand::new);
     ALL.put("collection", CollectionCommand::new);
     ALL.put("doc", DocCommand::new);

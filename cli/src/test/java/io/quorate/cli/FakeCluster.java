@@ -31,6 +31,7 @@ import java.util.function.Function;
 public final class FakeCluster implements AutoCloseable {
   private final FakeStore store = new FakeStore();
   private final FakeAdmin admin = new FakeAdmin(this);
+  private final FakeWatch watch = new FakeWatch();
   private final List<Server> servers = new ArrayList<>();
   private final Map<String, ByteString> corruptValues = new ConcurrentHashMap<>();
   private volatile Function<Request, Optional<Error>> failure = request -> Optional.empty();
@@ -45,11 +46,16 @@ public final class FakeCluster implements AutoCloseable {
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
           .addService(new FakeKv(this, name))
           .addService(admin.servedBy(name))
+          .addService(watch)
           .build()
           .start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  public FakeWatch watch() {
+    return watch;
   }
 
   FakeStore store() {
