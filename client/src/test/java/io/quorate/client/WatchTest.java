@@ -187,6 +187,16 @@ class WatchTest {
     }
   }
 
+  @Test
+  void aLostSessionTokenFailsOnlyOneWatch() {
+    client.kv().put("key", "value");
+    var builder = client.kv().withConsistency(Consistency.SESSION).watch("key");
+    server.refusal =
+        node -> lastAttempt().request().getOptions().hasToken() ? ErrorCode.WRITE_LOST : null;
+    assertThrows(WriteLostException.class, builder::open);
+    builder.open().close();
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"CURSOR_EXPIRED", "ROLLED_BACK", "WRONG_CLUSTER", "PERMISSION_DENIED"})
   void aFinalErrorFollowsTheEarlierEventsAndIsNotRetried(ErrorCode code) {

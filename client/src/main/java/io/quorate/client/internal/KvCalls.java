@@ -332,7 +332,7 @@ class KvCalls {
             })
         .whenComplete(
             (found, failure) -> {
-              resetTokenIfLost(sent, read, failure);
+              resetTokenIfLost(context, sent, read.getOptions(), failure);
               // Drop the scope's reference to the raw response to save memory. A prefetched scan
               // page can keep the scope alive for a long time.
               scope.clearCurrent();
@@ -356,7 +356,8 @@ class KvCalls {
         .calls
         .submit(new Request.Read(request, callOptions.preference()), scope)
         .thenApply(response -> response.reply().getRead())
-        .whenComplete((reply, failure) -> resetTokenIfLost(sent, request, failure));
+        .whenComplete(
+            (reply, failure) -> resetTokenIfLost(context, sent, request.getOptions(), failure));
   }
 
   private static ReadRequest withReadOptions(
@@ -403,12 +404,15 @@ class KvCalls {
    * session's token is left unchanged if the failure was caused by a token that the application
    * supplied.
    */
-  private void resetTokenIfLost(
-      @Nullable ConsistencyToken sent, ReadRequest request, @Nullable Throwable failure) {
+  static void resetTokenIfLost(
+      ClientContext context,
+      @Nullable ConsistencyToken sent,
+      ReadOptions options,
+      @Nullable Throwable failure) {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     if (cause instanceof WriteLostException
         && sent != null
-        && ProtoDecoder.token(request.getOptions().getToken()).equals(sent)) {
+        && ProtoDecoder.token(options.getToken()).equals(sent)) {
       context.token.forget(sent, context.channels.identity.epoch());
     }
   }

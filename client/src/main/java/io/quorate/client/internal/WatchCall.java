@@ -3,6 +3,7 @@ package io.quorate.client.internal;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
@@ -51,6 +52,7 @@ final class WatchCall implements WatchHandle {
 
   private final ClientContext context;
   private final CallOptions options;
+  private final @Nullable ConsistencyToken session;
   private final CompletableFuture<Void> established = new CompletableFuture<>();
   private volatile Runnable onChange = () -> {};
   private WatchRequest request;
@@ -70,8 +72,8 @@ final class WatchCall implements WatchHandle {
   WatchCall(ClientContext context, CallOptions options, WatchRequest request, boolean progress) {
     this.context = context;
     this.options = options;
-    this.request =
-        request.toBuilder().setOptions(KvCalls.readOptions(options, context.token.get())).build();
+    session = context.token.get();
+    this.request = request.toBuilder().setOptions(KvCalls.readOptions(options, session)).build();
     buffer = new WatchBuffer(progress, () -> context.loop.tryExecute(this::requestMore));
     attempts = newAttempts();
   }
@@ -129,8 +131,8 @@ final class WatchCall implements WatchHandle {
   }
 
   private void fail(QuorateException error) {
-    buffer.fail(error);
     context.watches.remove(this);
+    buffer.fail(error);
     established.completeExceptionally(error);
     onChange.run();
   }
@@ -228,7 +230,9 @@ final class WatchCall implements WatchHandle {
       failed.connection.close(reason);
       reconnectLater(0);
     } else if (isFinal(code) || (code == ErrorCode.OVERLOADED && failedBefore && !resuming)) {
-      fail(CallFailure.rejected(attempts, error, false).exception());
+      var exception = CallFailure.rejected(attempts, error, false).exception();
+      KvCalls.resetTokenIfLost(context, session, request.getOptions(), exception);
+      fail(exception);
     } else {
       timeouts += code == ErrorCode.TIMEOUT ? 1 : 0;
       reconnectLater(resuming ? TimeUnit.MILLISECONDS.toNanos(error.getRetryAfterMs()) : 0);
