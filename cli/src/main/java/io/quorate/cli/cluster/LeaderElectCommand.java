@@ -12,7 +12,9 @@ import picocli.CommandLine.Parameters;
     name = "elect",
     description = {
       "Starts an election in favor of NODE, or of the best candidate if NODE is omitted.",
-      "Does nothing if NODE is already the leader. --timeout defaults to 10s."
+      "Does nothing if NODE is already the leader. --timeout defaults to 10s.",
+      "To list past leader changes, use `quorate election list`. To elect a leader among your own"
+          + " processes, use `quorate elect`."
     },
     footer = {"", "Example:", "  quorate leader elect n2 --wait"})
 final class LeaderElectCommand extends LeaderSubcommand {

@@ -75,7 +75,10 @@ public final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "promote",
-      description = "Promotes a learner to voter once it has caught up. --timeout defaults to 60s.",
+      description = {
+        "Promotes a learner to voter once it has caught up. --timeout defaults to 60s.",
+        "To make a node the leader or primary, use `quorate switchover` or `quorate failover`."
+      },
       footer = {"", "Example:", "  quorate node promote n4"})
   static final class NodePromoteCommand extends MembershipSubcommand {
     @Parameters(paramLabel = "NODE", description = "Learner to promote.")
