@@ -160,8 +160,8 @@ public final class ChangeLog {
         batch);
   }
 
-  public void delete(KeyValue record, Batch batch) {
-    add(Change.newBuilder().setDelete(KeyValueCodec.encode(record)), record.key().size(), batch);
+  public void delete(KeyValue record, boolean expired, Batch batch) {
+    add(Change.newBuilder().setDelete(KeyValueCodec.encode(record)).setExpired(expired), record.key().size(), batch);
   }
 
   public void lease(long leaseId, long ttlMs, String kind, Batch batch) {
@@ -237,6 +237,16 @@ public final class ChangeLog {
     }
   }
 
+  /** Returns whether the current operation has changed a key, a document or a collection. */
+  public boolean hasDataChanges() {
+    for (Change.Builder change : pending) {
+      if (change.hasPut() || change.hasDelete() || change.hasDocument() || change.hasCollection()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private void add(Change.Builder change, int payloadBytes, Batch batch) {
     batch.budget().write(payloadBytes);
     pending.add(change);
@@ -249,10 +259,11 @@ public final class ChangeLog {
    * operation's result to deduplicate retries.
    *
    * @param operation the position of the operation in its log entry
+   * @param revision the operation's revision, or 0 if it has none
    * @param sessionId the ID of the operation's session, or 0 if it has none
    */
   public void endOperation(
-      Batch batch, int operation, long sessionId, long sequence, @Nullable OperationResult result) {
+      Batch batch, int operation, long revision, long sessionId, long sequence, @Nullable OperationResult result) {
     if (sessionId != 0 && pending.isEmpty()) {
       pending.add(Change.newBuilder());
     }
@@ -266,6 +277,7 @@ public final class ChangeLog {
               .setTimeMs(batch.timeMs())
               .setWallMs(batch.wallMs())
               .setOperation(operation)
+.setRevision(revision)
               .setSessionId(sessionId)
               .setSequence(sequence)
               .setLast(last);

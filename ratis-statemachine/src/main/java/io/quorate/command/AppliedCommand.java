@@ -10,13 +10,18 @@ package io.quorate.command;
  * @param denied the session or lease, such as {@code "lease 7"}, that the command could not use
  *     because it does not belong to the requester, or an empty string. This is for the audit log;
  *     the result must not reveal it to the requester
+ * @param revision the revision of the command, or 0 if it changed no key, document or collection
  */
-public record AppliedCommand(Result result, long index, boolean duplicate, String denied) {
+public record AppliedCommand(Result result, long index, boolean duplicate, String denied, long revision) {
   public AppliedCommand(Result result, long index, boolean duplicate) {
-    this(result, index, duplicate, "");
+    this(result, index, duplicate, 0);
+  }
+
+  public AppliedCommand(Result result, long index, boolean duplicate, long revision) {
+    this(result, index, duplicate, "", revision);
   }
 
   public AppliedCommand withDenied(String resource) {
-    return new AppliedCommand(result, index, duplicate, resource);
+    return new AppliedCommand(result, index, duplicate, resource, revision);
   }
 }

@@ -29,7 +29,7 @@ public sealed interface Command {
    */
   default boolean isDataCommand() {
     return switch (this) {
-      case Operation _, ExpireLeases _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
+      case Operation _, ExpireLeases _, ExpireKeys _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
       case RegisterNode _,
           ForgetNode _,
           RecordElection _,
@@ -46,6 +46,14 @@ public sealed interface Command {
    * deletes at most {@code limit} of their keys.
    */
   record ExpireLeases(int limit) implements Command {}
+
+  /** Deletes at most {@code limit} keys whose time to live has passed at the entry's timestamp. */
+  record ExpireKeys(int limit) implements Command {
+    @Override
+    public int minEntryVersion() {
+      return Entry.REVISIONS;
+    }
+  }
 
   record ExpireSessions(int limit) implements Command {}
 

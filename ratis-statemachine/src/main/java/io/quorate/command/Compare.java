@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition of a transaction. For an absent key, the version, create index, modify index and
+ * A condition of a transaction. For an absent key, the version, create index, modify index, revisions and
  * lease ID are 0, and any comparison of the value fails.
  *
  * @param collection the name of a collection if {@code key} is a document ID, or empty if {@code
@@ -23,6 +23,8 @@ public record Compare(
     VERSION,
     CREATE_INDEX,
     MODIFY_INDEX,
+ REVISION,
+ CREATE_REVISION,
     LEASE,
     EXISTS,
     VALUE
@@ -60,12 +62,20 @@ public record Compare(
     }
     if (number < 0) {
       throw new InvalidCommandException(
-          "cannot compare with " + number + "; versions and indexes are never negative");
+          "cannot compare with " + number + "; versions, indexes and revisions are never negative");
     }
   }
 
   /** Returns the operand of a comparison whose target is {@code VALUE}. */
   public Bytes requiredValue() {
     return Objects.requireNonNull(value);
+  }
+
+  /** Returns the lowest {@link Entry#version} that can express this condition. */
+  int minEntryVersion() {
+    if (target == Target.REVISION || target == Target.CREATE_REVISION) {
+      return Entry.REVISIONS;
+    }
+    return collection.isEmpty() ? 1 : Entry.DOCUMENTS;
   }
 }

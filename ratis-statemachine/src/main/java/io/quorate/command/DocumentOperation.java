@@ -55,9 +55,7 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return documents.isEmpty() || repeatedId(documents) != null
-          ? Entry.FLEXIBLE_BATCHES
-          : Entry.DOCUMENTS;
+      return Math.max(precondition.minEntryVersion(), documents.isEmpty() || repeatedId(documents) != null ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     private static @Nullable String repeatedId(List<Document> documents) {
@@ -119,7 +117,7 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS;
+      return Math.max(precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     @Override

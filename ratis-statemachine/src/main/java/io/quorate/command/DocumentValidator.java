@@ -134,6 +134,8 @@ final class DocumentValidator {
             .clearVersion()
             .clearCreateIndex()
             .clearModifyIndex()
+            .clearRevision()
+            .clearCreateRevision()
             .setMetadata(normalize(document.getMetadata(), false))
             .build();
     if (normalized.getSerializedSize() > Limits.VALUE_BYTES) {

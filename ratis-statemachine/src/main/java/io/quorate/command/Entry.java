@@ -9,14 +9,15 @@ import java.util.List;
  * @param version the version of the entry's format and of the semantics of its commands, 1 to
  *     {@link #VERSION}
  * @param timeMs the cluster time assigned by the leader, which never decreases within a log
- * @param wallMs the leader's wall-clock time, for display only
+ * @param wallMs the leader's wall-clock time, for display and for the first revision of an epoch
  * @param commands the commands, at most {@link Limits#ENTRY_COMMANDS}
  * @param tentative whether the leader may acknowledge unconditional puts before the entry is
  *     applied. Such puts are never postponed to a later entry, even if this entry exceeds its work
  *     limit.
+ * @param revisionBase a number that the revisions of this and all later entries exceed, or 0
  */
 public record Entry(
-    int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative) {
+    int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative, long revisionBase) {
   /**
    * The latest entry version. Increment it whenever an older release would compute a different
    * state from an entry. The semantics of existing versions must never change, because all nodes
@@ -88,12 +89,19 @@ public record Entry(
    */
   public static final int ACCESS_CONTROL = 8;
 
-  /** The first log entry format version in which writes have revisions. */
+  /**
+   * The first log entry format version in which writes have revisions and keys can have a time to
+   * live. Once a log contains such an entry, later entries of any version get revisions too.
+   */
   public static final int REVISIONS = 9;
 
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);
+    }
+    if (revisionBase < 0 || (revisionBase != 0 && version < REVISIONS)) {
+      throw new InvalidCommandException(
+          "a log entry of version %d cannot have the revision base %d".formatted(version, revisionBase));
     }
     commands = List.copyOf(commands);
     if (commands.size() > Limits.ENTRY_COMMANDS) {
@@ -127,7 +135,7 @@ public record Entry(
         commands.stream().filter(proposed -> !proposed.command().isDataCommand()).toList();
     return clusterCommands.size() == commands.size()
         ? this
-        : new Entry(version, timeMs, wallMs, clusterCommands, tentative);
+        : new Entry(version, timeMs, wallMs, clusterCommands, tentative, revisionBase);
   }
 
   /**
@@ -140,6 +148,6 @@ public record Entry(
 
   /** Creates an entry whose commands are acknowledged only after they are applied. */
   public Entry(int version, long timeMs, long wallMs, List<ProposedCommand> commands) {
-    this(version, timeMs, wallMs, commands, false);
+    this(version, timeMs, wallMs, commands, false, 0);
   }
 }

@@ -22,7 +22,8 @@ public final class EntryCodec {
             .setVersion(entry.version())
             .setTimeMs(entry.timeMs())
             .setWallMs(entry.wallMs())
-            .setTentative(entry.tentative());
+            .setTentative(entry.tentative())
+.setRevisionBase(entry.revisionBase());
     for (ProposedCommand proposed : entry.commands()) {
       wire.addCommands(encode(proposed));
     }
@@ -70,7 +71,7 @@ public final class EntryCodec {
               requester(command)));
     }
     return new Entry(
-        wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative());
+        wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative(), wire.getRevisionBase());
   }
 
   /** Returns {@link Entry#wallMs} of a valid serialized entry, without decoding its commands. */
@@ -109,6 +110,7 @@ public final class EntryCodec {
           wire.setOperation(
               proposed.wire() != null ? proposed.wire() : OperationCodec.encode(operation));
       case Command.ExpireLeases expire -> wire.getExpireLeasesBuilder().setLimit(expire.limit());
+      case Command.ExpireKeys(int limit) -> wire.getExpireKeysBuilder().setLimit(limit);
       case Command.ExpireSessions expire ->
           wire.getExpireSessionsBuilder().setLimit(expire.limit());
       case Command.DeleteDropped(int limit) -> wire.getDeleteDroppedBuilder().setLimit(limit);
@@ -130,6 +132,7 @@ public final class EntryCodec {
     return switch (wire.getKindCase()) {
       case OPERATION -> OperationCodec.decode(wire.getOperation());
       case EXPIRE_LEASES -> new Command.ExpireLeases(wire.getExpireLeases().getLimit());
+      case EXPIRE_KEYS -> new Command.ExpireKeys(wire.getExpireKeys().getLimit());
       case EXPIRE_SESSIONS -> new Command.ExpireSessions(wire.getExpireSessions().getLimit());
       case DELETE_DROPPED -> new Command.DeleteDropped(wire.getDeleteDropped().getLimit());
       case REGISTER_NODE -> ClusterCodec.decode(wire.getRegisterNode());
@@ -141,8 +144,8 @@ public final class EntryCodec {
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
-      // TODO(49): implement EXPIRE_KEYS, EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES.
-      case EXPIRE_KEYS, EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES, KIND_NOT_SET ->
+      // TODO(49): implement EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES.
+      case EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

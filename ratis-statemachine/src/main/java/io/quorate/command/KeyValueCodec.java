@@ -8,13 +8,18 @@ public final class KeyValueCodec {
   private KeyValueCodec() {}
 
   public static io.quorate.proto.v1.KeyValue encode(KeyValue record) {
-    return io.quorate.proto.v1.KeyValue.newBuilder()
+    var wire = io.quorate.proto.v1.KeyValue.newBuilder();
+    if (record.hasTtl()) {
+      wire.setTtlMs(Math.max(0, record.ttlMs()));
+    }
+    return wire
         .setKey(wire(record.key()))
         .setValue(wire(record.value()))
         .setVersion(record.version())
         .setCreateIndex(record.createIndex())
         .setModifyIndex(record.modifyIndex())
         .setLeaseId(record.leaseId())
+.setRevision(record.revision()).setCreateRevision(record.createRevision())
         .build();
   }
 
@@ -25,7 +30,7 @@ public final class KeyValueCodec {
         wire.getVersion(),
         wire.getCreateIndex(),
         wire.getModifyIndex(),
-        wire.getLeaseId());
+        wire.getLeaseId(), wire.getRevision(), wire.getCreateRevision(), wire.hasTtlMs() ? wire.getTtlMs() : KeyValue.NO_TTL);
   }
 
   /** Wraps the bytes without copying them, which is safe because both types are immutable. */

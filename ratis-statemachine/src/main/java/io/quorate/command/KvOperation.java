@@ -5,6 +5,29 @@ import java.util.stream.Stream;
 
 /** A client operation on keys. */
 public sealed interface KvOperation extends Command.Operation {
+  /** Returns the individual keys that this operation may read or write, without those in ranges. */
+  default List<Bytes> keys() {
+    return switch (this) {
+      case Put put -> List.of(put.key());
+      case Delete delete -> List.of(delete.key());
+      case DeleteRange _ -> List.of();
+      case Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise) ->
+          Stream.concat(
+                  compares.stream().filter(compare -> compare.collection().isEmpty()).map(Compare::key),
+                  Stream.concat(then.stream(), otherwise.stream()).flatMap(step -> keysOf(step).stream()))
+              .distinct()
+              .toList();
+    };
+  }
+
+  private static List<Bytes> keysOf(Step step) {
+    return switch (step) {
+      case Get get -> List.of(get.key());
+      case KvOperation operation -> operation.keys();
+      default -> List.of();
+    };
+  }
+
   /** An operation that may appear in a branch of a transaction. */
   sealed interface Step
       permits Put, Delete, DeleteRange, Get, DocumentOperation.Put, DocumentOperation.Delete {
@@ -24,8 +47,12 @@ public sealed interface KvOperation extends Command.Operation {
     }
   }
 
-  record Put(
-      Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious)
+  /**
+   * Stores a value.
+   *
+   * @param ttlMs the time after which the key expires, or 0 if it has no time to live
+   */
+  record Put(Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious, long ttlMs)
       implements KvOperation, Step {
     public Put {
       Limits.checkKey(key);
@@ -33,10 +60,33 @@ public sealed interface KvOperation extends Command.Operation {
       if (leaseId < 0) {
         throw new InvalidCommandException("lease ID must be positive; found " + leaseId);
       }
+      if (ttlMs != 0) {
+        checkTtl(ttlMs);
+        if (leaseId != 0) {
+          throw new InvalidCommandException("a key can have a time to live or a lease, but not both");
+        }
+      }
+    }
+
+    public Put(Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious) {
+      this(key, value, precondition, leaseId, returnPrevious, 0);
     }
 
     public Put(Bytes key, Bytes value) {
       this(key, value, Precondition.NONE, 0, false);
+    }
+
+    static long checkTtl(long ttlMs) {
+      if (ttlMs < 1 || ttlMs > Limits.KEY_TTL_MAX_MS) {
+        throw new InvalidCommandException(
+            "time to live must be 1 ms to 10 years; found %s ms".formatted(Long.toUnsignedString(ttlMs)));
+      }
+      return ttlMs;
+    }
+
+    @Override
+    public int minEntryVersion() {
+      return ttlMs == 0 ? precondition.minEntryVersion() : Entry.REVISIONS;
     }
 
     /**
@@ -60,7 +110,11 @@ public sealed interface KvOperation extends Command.Operation {
     }
 
     public Delete(Bytes key) {
-      this(key, Precondition.NONE, false);
+      this(key, Precondition.NONE, false); }
+
+    @Override
+    public int minEntryVersion() {
+      return precondition.minEntryVersion();
     }
 
     @Override
@@ -167,13 +221,11 @@ public sealed interface KvOperation extends Command.Operation {
     @Override
     public int minEntryVersion() {
       int version =
-          compares.stream().anyMatch(compare -> !compare.collection().isEmpty())
-              ? Entry.DOCUMENTS
-              : 1;
+          compares.stream().mapToInt(Compare::minEntryVersion).reduce(1, Math::max);
       return Stream.of(then, otherwise)
           .flatMap(List::stream)
           .mapToInt(
-              step -> step instanceof DocumentOperation operation ? operation.minEntryVersion() : 1)
+              step -> step instanceof Command operation ? operation.minEntryVersion() : 1)
           .reduce(version, Math::max);
     }
   }

@@ -26,7 +26,10 @@ final class KvOperationCodec {
             .setValue(wire(put.value()))
             .setLeaseId(put.leaseId())
             .setReturnPrevious(put.returnPrevious());
-    if (!put.precondition().isNone()) {
+    if (put.ttlMs() != 0) {
+ wire.setTtlMs(put.ttlMs());
+ }
+if (!put.precondition().isNone()) {
       wire.setPrecondition(precondition(put.precondition()));
     }
     return wire.build();
@@ -37,8 +40,7 @@ final class KvOperationCodec {
         bytes(wire.getKey()),
         bytes(wire.getValue()),
         precondition(wire.hasPrecondition(), wire.getPrecondition()),
-        wire.getLeaseId(),
-        wire.getReturnPrevious());
+        wire.getLeaseId(), wire.getReturnPrevious(), wire.hasTtlMs() ? Put.checkTtl(wire.getTtlMs()) : 0);
   }
 
   static io.quorate.proto.v1.Delete encode(Delete delete) {
@@ -77,12 +79,13 @@ final class KvOperationCodec {
         .setAbsent(precondition.absent())
         .setVersion(precondition.version())
         .setCreateIndex(precondition.createIndex())
+.setRevision(precondition.revision())
         .build();
   }
 
   static Precondition precondition(boolean present, io.quorate.proto.v1.Precondition wire) {
     return present
-        ? new Precondition(wire.getAbsent(), wire.getVersion(), wire.getCreateIndex())
+        ? new Precondition(wire.getAbsent(), wire.getVersion(), wire.getCreateIndex(), wire.getRevision())
         : Precondition.NONE;
   }
 
@@ -154,7 +157,9 @@ final class KvOperationCodec {
       case VERSION -> wire.setVersion(compare.number());
       case CREATE_INDEX -> wire.setCreateIndex(compare.number());
       case MODIFY_INDEX -> wire.setModifyIndex(compare.number());
-      case LEASE -> wire.setLeaseId(compare.number());
+      case REVISION -> wire.setRevision(compare.number());
+case CREATE_REVISION -> wire.setCreateRevision(compare.number());
+case LEASE -> wire.setLeaseId(compare.number());
       case EXISTS -> wire.setExists(compare.number() != 0);
       case VALUE -> wire.setValue(wire(compare.requiredValue()));
     }
@@ -185,8 +190,9 @@ final class KvOperationCodec {
       case EXISTS ->
           compare(collection, wire, Compare.Target.EXISTS, wire.getExists() ? 1 : 0, null);
       case VALUE -> compare(collection, wire, Compare.Target.VALUE, 0, bytes(wire.getValue()));
-      // TODO(49): implement REVISION, CREATE_REVISION.
-      case REVISION, CREATE_REVISION, DOCUMENT, TARGET_NOT_SET ->
+      case REVISION -> compare(collection, wire, Compare.Target.REVISION, wire.getRevision(), null);
+case CREATE_REVISION -> compare(collection, wire, Compare.Target.CREATE_REVISION, wire.getCreateRevision(), null);
+case DOCUMENT, TARGET_NOT_SET ->
           throw new InvalidCommandException(
               "compare has no target, or has a target that this version does not support");
     };

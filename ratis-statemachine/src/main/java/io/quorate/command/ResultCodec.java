@@ -14,11 +14,21 @@ import java.util.List;
 public final class ResultCodec {
   private ResultCodec() {}
 
+  /** Encodes the result of an operation together with its revision. */
+  public static OperationResult encode(AppliedCommand applied) {
+    return encode(applied.result(), applied.revision());
+  }
+
+  /** Encodes a result that has no revision of its own, such as that of a step in a transaction. */
   public static OperationResult encode(Result result) {
-    var wire = OperationResult.newBuilder();
+    return encode(result, 0);
+  }
+
+  private static OperationResult encode(Result result, long revision) {
+    var wire = OperationResult.newBuilder().setRevision(revision);
     switch (result) {
-      case Result.PutDone(long version, long createIndex, KeyValue previous) -> {
-        var put = PutResult.newBuilder().setVersion(version).setCreateIndex(createIndex);
+      case Result.PutDone(long version, long createIndex, long createRevision, KeyValue previous) -> {
+        var put = PutResult.newBuilder().setVersion(version).setCreateIndex(createIndex).setCreateRevision(createRevision);
         if (previous != null) {
           put.setPrevious(KeyValueCodec.encode(previous));
         }
@@ -56,17 +66,17 @@ public final class ResultCodec {
               .setMore(lease.more());
       case Result.SessionOpened(long sessionId, long ttlMs) ->
           wire.getSessionBuilder().setSessionId(sessionId).setTtlMs(ttlMs);
-      case Result.Resolved(boolean applied, Result inner, long index) -> {
+      case Result.Resolved(boolean applied, Result inner, long index, long innerRevision) -> {
         var resolve = wire.getResolveBuilder().setApplied(applied).setIndex(index);
         if (inner != null) {
-          resolve.setResult(encode(inner));
+          resolve.setResult(encode(inner, innerRevision));
         }
       }
-      case Result.Rejected(Result.Reason reason, String message, long currentVersion) ->
+      case Result.Rejected(Result.Reason reason, String message, long currentVersion, long currentRevision) ->
           wire.getRejectedBuilder()
               .setCode(code(reason))
               .setMessage(message)
-              .setCurrentVersion(currentVersion);
+              .setCurrentVersion(currentVersion).setCurrentRevision(currentRevision);
       case Result.CollectionDone(Collection collection) ->
           wire.getCollectionBuilder().setCollection(collection);
       case Result.DocumentsPut(List<Long> versions, List<Long> createIndexes) ->
@@ -84,7 +94,7 @@ public final class ResultCodec {
         var put = wire.getPut();
         yield new Result.PutDone(
             put.getVersion(),
-            put.getCreateIndex(),
+            put.getCreateIndex(),put.getCreateRevision(),
             put.hasPrevious() ? KeyValueCodec.decode(put.getPrevious()) : null);
       }
       case DELETE -> {
@@ -122,7 +132,7 @@ public final class ResultCodec {
         yield new Result.Resolved(
             resolve.getApplied(),
             resolve.hasResult() ? decode(resolve.getResult()) : null,
-            resolve.getIndex());
+            resolve.getIndex(), resolve.getResult().getRevision());
       }
       case GET ->
           new Result.Found(
@@ -130,7 +140,7 @@ public final class ResultCodec {
       case REJECTED -> {
         var rejected = wire.getRejected();
         yield new Result.Rejected(
-            reason(rejected.getCode()), rejected.getMessage(), rejected.getCurrentVersion());
+            reason(rejected.getCode()), rejected.getMessage(), rejected.getCurrentVersion(), rejected.getCurrentRevision());
       }
       case COLLECTION -> new Result.CollectionDone(wire.getCollection().getCollection());
       case PUT_DOCUMENTS ->

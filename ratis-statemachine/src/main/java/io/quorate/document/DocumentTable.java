@@ -231,11 +231,13 @@ public final class DocumentTable {
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       long version = old == null ? 0 : old.version();
       long createIndex = old == null ? 0 : old.createIndex();
-      if (!precondition.isSatisfiedBy(version, createIndex)) {
+      long revision = old == null || batch.revision() == 0 ? 0 : old.revision();
+      if (!precondition.isSatisfiedBy(version, createIndex, revision)) {
         return precondition.rejection(
             "document \"%s\" of %s".formatted(id, collection.options().getName()),
             version,
-            createIndex);
+            createIndex,
+            revision);
       }
     }
     return null;
@@ -251,6 +253,8 @@ public final class DocumentTable {
             1 + (old == null ? deletedVersions.of(key) : old.version()),
             old == null ? batch.index() : old.createIndex(),
             batch.index(),
+            batch.revision(),
+            old == null || batch.revision() == 0 ? batch.revision() : old.createRevision(),
             writeVector(collection, document, old),
             vector,
             Bytes.wrap(document.getMetadata().toByteArray()));
@@ -264,6 +268,8 @@ public final class DocumentTable {
             .setVersion(record.version())
             .setCreateIndex(record.createIndex())
             .setModifyIndex(record.modifyIndex())
+            .setRevision(record.revision())
+            .setCreateRevision(record.createRevision())
             .build(),
         vectorBefore,
         vector);
@@ -403,7 +409,12 @@ public final class DocumentTable {
     updateFieldIndexes(collection, id, old, null);
     updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
     deletedVersions.add(key, old.version());
-    effects.deleted(collection.options().getName(), old.describe(id).build(), old.vector());
+    Document.Builder deleted = old.describe(id);
+    if (batch.revision() == 0) {
+      // The size of the change counts as work, so it must be the same as in older releases.
+      deleted.clearRevision().clearCreateRevision();
+    }
+    effects.deleted(collection.options().getName(), deleted.build(), old.vector());
   }
 
   private void adjustDocumentCount(StoredCollection collection, int delta) {

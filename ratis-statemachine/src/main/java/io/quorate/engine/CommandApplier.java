@@ -24,6 +24,7 @@ import io.quorate.command.SessionOperation;
 import io.quorate.digest.Digest;
 import io.quorate.document.DocumentChangeListener;
 import io.quorate.document.DocumentTable;
+import io.quorate.kv.KeyExpiryIndex;
 import io.quorate.kv.KvChangeListener;
 import io.quorate.kv.KvHeaderCache;
 import io.quorate.kv.KvTable;
@@ -40,6 +41,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -59,6 +61,8 @@ final class CommandApplier {
   private final SessionTable sessions;
   private final Digest digest;
   private final AuthTable auth;
+  private final RevisionCounter revisions;
+  private final KeyExpiryIndex expiries;
   private final KvHeaderCache headers = new KvHeaderCache();
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
@@ -71,6 +75,8 @@ final class CommandApplier {
     sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
     auth = new AuthTable(state);
+    revisions = new RevisionCounter(state);
+    expiries = new KeyExpiryIndex(state);
     settings = ClusterTable.settings(state);
     replicas = ClusterTable.replicas(state);
   }
@@ -94,6 +100,14 @@ final class CommandApplier {
 
   ChangeLog changes() {
     return changes;
+  }
+
+  RevisionCounter revisions() {
+    return revisions;
+  }
+
+  long nextKeyExpiryMs() {
+    return expiries.nextMs();
   }
 
   ReplicatedSettings settings() {
@@ -127,7 +141,7 @@ final class CommandApplier {
 
     EntryContext(Batch batch) {
       this.batch = batch;
-      this.kv = new KvTable(batch, headers, this);
+      this.kv = new KvTable(batch, headers, expiries, this);
       this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
     }
@@ -138,6 +152,7 @@ final class CommandApplier {
       }
       changes.beginEntry(batch, changeLimits());
       sessions.beginEntry(entry.version());
+      revisions.beginEntry(entry, batch);
       entryVersion = entry.version();
       for (ProposedCommand proposed : entry.commands()) {
         if (proposed.command() instanceof KvOperation.Put put) {
@@ -159,6 +174,8 @@ final class CommandApplier {
       }
       changes.endEntry(batch, changeLimits());
       sessions.endEntry(batch);
+      revisions.endEntry(batch);
+      expiries.endEntry(batch);
       digest.update(batch);
       if (digestMarked) {
         digest.mark(batch);
@@ -186,8 +203,9 @@ final class CommandApplier {
       if (proposed.sessionId() == 0) {
         Result result = executeWithinBudget(proposed, ordinal);
         recordDeleteTargets(proposed, result);
-        changes.endOperation(batch, ordinal, 0, 0, null);
-        return new AppliedCommand(result, batch.index(), false);
+        long revision = takeRevision();
+        changes.endOperation(batch, ordinal, revision, 0, 0, null);
+        return new AppliedCommand(result, batch.index(), false, revision);
       }
       Optional<AppliedCommand> earlyResult = sessions.precheck(proposed, batch, sessionLimits());
       if (earlyResult.isPresent()) {
@@ -198,11 +216,36 @@ final class CommandApplier {
         sessions.defer(proposed, batch);
         return new AppliedCommand(result, batch.index(), false);
       }
-      OperationResult recorded = ResultCodec.encode(result);
+      var applied = new AppliedCommand(result, batch.index(), false, takeRevision());
+      OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
-      changes.endOperation(batch, ordinal, proposed.sessionId(), proposed.sequence(), recorded);
-      return new AppliedCommand(result, batch.index(), false);
+      changes.endOperation(batch, ordinal, applied.revision(), proposed.sessionId(), proposed.sequence(), recorded);
+      return applied;
+    }
+
+    /** Returns the revision of the operation that was just executed, or 0 if it changed no data. */
+    private long takeRevision() {
+      return changes.hasDataChanges() ? revisions.take(batch) : 0;
+    }
+
+    /**
+     * Deletes the expired keys that a command names, as a separate operation with its own revision
+     * and work limit. The command then finds these keys absent.
+     *
+     * @return false if the work limit was reached before all keys were checked
+     */
+    private boolean expireKeysOf(Command command, int ordinal) {
+      if (!kv.mayHaveExpiredKeys() || !(command instanceof KvOperation operation)) {
+        return true;
+      }
+      batch.budget().beginOperation();
+      Iterator<Bytes> keys = operation.keys().iterator();
+      while (keys.hasNext() && !batch.budget().isExhausted()) {
+        kv.expireIfDue(keys.next());
+      }
+      changes.endOperation(batch, ordinal, takeRevision(), 0, 0, null);
+      return !keys.hasNext();
     }
 
     /**
@@ -212,8 +255,13 @@ final class CommandApplier {
      * deleting keys that its scan must skip.
      */
     private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
-      batch.budget().beginOperation();
-      Result result = execute(proposed, ordinal);
+      Result result;
+      if (expireKeysOf(proposed.command(), ordinal)) {
+        batch.budget().beginOperation();
+        result = execute(proposed, ordinal);
+      } else {
+        result = batch.budget().rejection();
+      }
       return ordinal > 0
               && result instanceof Result.Rejected rejected
               && rejected.reason() == Result.Reason.TOO_LARGE
@@ -261,6 +309,7 @@ final class CommandApplier {
                 () -> documents.delete(delete, delete.partial() && delete.precondition().isNone()));
         case Command.DeleteDropped command -> documents.deleteDropped(command);
         case Command.ExpireLeases expire -> leases.expire(expire);
+        case Command.ExpireKeys expire -> kv.expire(expire);
         case Command.ExpireSessions expire -> sessions.expire(expire, batch);
         case Command.RegisterNode node -> done(() -> ClusterTable.register(node, batch));
         case Command.ForgetNode node -> done(() -> ClusterTable.forget(node, batch));
@@ -323,9 +372,9 @@ final class CommandApplier {
     }
 
     @Override
-    public void deleted(KeyValue record) {
+    public void deleted(KeyValue record, boolean expired) {
       detach(record.key(), record.leaseId());
-      changes.delete(record, batch);
+      changes.delete(record, expired, batch);
     }
 
     private void detach(Bytes key, long leaseId) {
@@ -335,8 +384,8 @@ final class CommandApplier {
     }
 
     @Override
-    public void deleteKey(Bytes key) {
-      kv.delete(key);
+    public void deleteKey(Bytes key, boolean expired) {
+      kv.delete(key, expired);
     }
 
     @Override

@@ -182,9 +182,12 @@ public final class Engine implements AutoCloseable {
         loaded.replicas(),
         loaded.authPolicy(),
         loaded.digestRoot(),
+loaded.revisions().last(),
+loaded.revisions().epoch(),
         loaded.changes().first(),
         loaded.changes().next(),
         loaded.changes().bytes(),
+loaded.nextKeyExpiryMs(),
         LeaseQuery.nextExpiryMs(store, 0),
         SessionQuery.nextExpiryMs(store, 0),
         DocumentQuery.hasDropped(store),
@@ -212,6 +215,27 @@ public final class Engine implements AutoCloseable {
    */
   public int entryVersion() {
     return entryVersion;
+  }
+
+  /**
+   * Returns the revision of the last write, or the base of a later jump. Later writes have higher
+   * revisions. Until the log has revisions, this is the applied index.
+   */
+  public long revision() {
+    return head.revision();
+  }
+
+  /** Returns whether the revision has yet to jump for the epoch that the given Raft term is in. */
+  public boolean needsRevisionJump(long term) {
+    return head.revisionEpoch() != TermHistory.epochOf(term);
+  }
+
+  /**
+   * Returns a cluster time before which no key's time to live passes, or {@code Long.MAX_VALUE}.
+   * The time may be too early, in which case {@link Command.ExpireKeys} corrects it.
+   */
+  public long nextKeyExpiryMs() {
+    return head.nextKeyExpiryMs();
   }
 
   /** Returns the cluster time of the last applied entry. */
@@ -358,9 +382,12 @@ public final class Engine implements AutoCloseable {
             loaded.replicas(),
             loaded.authPolicy(),
             loaded.digestRoot(),
+loaded.revisions().last(),
+loaded.revisions().epoch(),
             loaded.changes().first(),
             loaded.changes().next(),
             loaded.changes().bytes(),
+loaded.nextKeyExpiryMs(),
             nextLeaseExpiryMs(before, batch),
             nextSessionExpiryMs(before, batch),
             batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)

@@ -13,10 +13,13 @@ import org.jspecify.annotations.Nullable;
  * A new summary is published for every entry.
  *
  * @param replicas the primary and the in-sync set, or null if the group commits by majority
+ * @param lastRevision the value of the revision counter, or 0 if the log has no revisions yet
+ * @param revisionEpoch the last epoch for which the revision counter needs no jump
  * @param firstChange the counter of the oldest retained change
  * @param nextChange the counter that the next change will get
  * @param nextLeaseExpiryMs the cluster time of the next lease expiration, or {@code Long.MAX_VALUE}
  *     if there is none
+ * @param nextKeyExpiryMs a cluster time before which no key expires
  * @param hasDropped whether a dropped collection still has records to delete
  * @param nodesIndex a log index after which no entry has changed the node registry
  */
@@ -28,13 +31,20 @@ record StateSummary(
     @Nullable ReplicaSet replicas,
     AuthPolicy authPolicy,
     Hash128 digestRoot,
+    long lastRevision,
+    long revisionEpoch,
     long firstChange,
     long nextChange,
     long changeBytes,
+    long nextKeyExpiryMs,
     long nextLeaseExpiryMs,
     long nextSessionExpiryMs,
     boolean hasDropped,
     long nodesIndex) {
+
+  long revision() {
+    return lastRevision != 0 ? lastRevision : Math.max(0, applied.index());
+  }
 
   StateSummary advancedTo(TermIndex position, TermHistory newHistory) {
     return new StateSummary(
@@ -45,9 +55,12 @@ record StateSummary(
         replicas,
         authPolicy,
         digestRoot,
+        lastRevision,
+        revisionEpoch,
         firstChange,
         nextChange,
         changeBytes,
+        nextKeyExpiryMs,
         nextLeaseExpiryMs,
         nextSessionExpiryMs,
         hasDropped,

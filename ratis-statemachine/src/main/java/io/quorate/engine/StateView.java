@@ -118,6 +118,14 @@ public final class StateView implements AutoCloseable {
     return head.nextChange() - 1;
   }
 
+  /**
+   * Returns the revision of the last write, or the base of a later jump. Later writes have higher
+   * revisions. Until the log has revisions, this is the applied index.
+   */
+  public long revision() {
+    return head.revision();
+  }
+
   public ReplicatedSettings settings() {
     return head.settings();
   }
@@ -127,7 +135,7 @@ public final class StateView implements AutoCloseable {
   }
 
   public Optional<KeyValue> get(Bytes key) {
-    return KvQuery.get(state, head.applied().index(), cache, key);
+    return KvQuery.get(state, head.applied().index(), head.timeMs(), cache, key);
   }
 
   /**
@@ -137,7 +145,7 @@ public final class StateView implements AutoCloseable {
    * @return the records, in the order of the keys
    */
   public List<Optional<KeyValue>> getAll(List<Bytes> keys) {
-    return KvQuery.getAll(state, head.applied().index(), cache, keys);
+    return KvQuery.getAll(state, head.applied().index(), head.timeMs(), cache, keys);
   }
 
   /**
@@ -149,7 +157,7 @@ public final class StateView implements AutoCloseable {
    * @param keysOnly whether to return the records with empty values
    */
   public RangeScanPage scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    return KvQuery.scan(reader, start, end, limit, byteBudget, keysOnly);
+    return KvQuery.scan(reader, head.timeMs(), start, end, limit, byteBudget, keysOnly);
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {

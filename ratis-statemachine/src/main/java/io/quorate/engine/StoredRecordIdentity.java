@@ -20,9 +20,11 @@ public record StoredRecordIdentity(String kind, String collection, Bytes key) {
     return switch (columnFamily) {
       case KV -> new StoredRecordIdentity("key", "", key);
       case LEASE ->
-          key.equals(Keyspace.AUTH_POLICY_KEY)
-              ? new StoredRecordIdentity("policy", "", Bytes.utf8("auth"))
-              : new StoredRecordIdentity("lease", "", id(key));
+          switch (key.array()[0]) {
+            case 'a' -> new StoredRecordIdentity("policy", "", Bytes.utf8("auth"));
+            case 't' -> new StoredRecordIdentity("key", "", Keyspace.userKey(key));
+            default -> new StoredRecordIdentity("lease", "", id(key));
+          };
       case SESSION -> new StoredRecordIdentity("session", "", id(key));
       case VECTOR -> ofDocument(state, "document", BigEndianLongs.get(key.array(), 0), key.from(8));
       case DOCUMENT ->

@@ -101,7 +101,7 @@ final class TransactionApplier {
       case Result.Found found -> size(found.record());
       case Result.TransactionDone done ->
           done.results().stream().mapToLong(TransactionApplier::valueBytes).sum();
-      case Result.Resolved(_, Result recorded, _) when recorded != null -> valueBytes(recorded);
+      case Result.Resolved(_, Result recorded, _, _) when recorded != null -> valueBytes(recorded);
       default -> 0;
     };
   }
@@ -114,12 +114,12 @@ final class TransactionApplier {
     if (!compare.collection().isEmpty()) {
       Document document = documents.find(compare.collection(), compare.key().utf8());
       return document == null
-          ? isSatisfied(compare, 0, 0, 0, 0)
+          ? isSatisfied(compare, 0, 0, 0, 0, 0, 0)
           : isSatisfied(
               compare,
               document.getVersion(),
               document.getCreateIndex(),
-              document.getModifyIndex(),
+              document.getModifyIndex(),document.getRevision(), document.getCreateRevision(),
               0);
     }
     KeyValue record = kv.get(compare.key());
@@ -128,12 +128,12 @@ final class TransactionApplier {
       return record != null && isSatisfied(compare.relation(), record.value().compareTo(expected));
     }
     return record == null
-        ? isSatisfied(compare, 0, 0, 0, 0)
+        ? isSatisfied(compare, 0, 0, 0, 0, 0, 0)
         : isSatisfied(
             compare,
             record.version(),
             record.createIndex(),
-            record.modifyIndex(),
+            record.modifyIndex(),record.revision(), record.createRevision(),
             record.leaseId());
   }
 
@@ -142,13 +142,15 @@ final class TransactionApplier {
    * exist.
    */
   private static boolean isSatisfied(
-      Compare compare, long version, long createIndex, long modifyIndex, long leaseId) {
+      Compare compare, long version, long createIndex, long modifyIndex, long revision, long createRevision, long leaseId) {
     long found =
         switch (compare.target()) {
           case VERSION -> version;
           case CREATE_INDEX -> createIndex;
           case MODIFY_INDEX -> modifyIndex;
-          case LEASE -> leaseId;
+          case REVISION -> revision;
+case CREATE_REVISION -> createRevision;
+case LEASE -> leaseId;
           case EXISTS -> version == 0 ? 0 : 1;
           case VALUE -> throw new IllegalArgumentException("a value is not a number");
         };

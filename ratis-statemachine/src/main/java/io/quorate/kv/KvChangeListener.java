@@ -17,6 +17,10 @@ public interface KvChangeListener {
    */
   void put(KeyValue record, long previousLeaseId);
 
-  /** Called after a key is deleted, with the deleted record but without its value. */
-  void deleted(KeyValue record);
+  /**
+   * Called after a key is deleted, with the deleted record but without its value.
+   *
+   * @param expired whether the cause is that the key's lease or time to live has expired
+   */
+  void deleted(KeyValue record, boolean expired);
 }

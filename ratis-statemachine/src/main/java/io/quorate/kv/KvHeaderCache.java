@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * two sets of {@value #WAYS} slots and is inserted into the emptier one, so nearly every key finds
  * a free slot even when the table is three-quarters full (Azar et al., Balanced Allocations, 1994).
  * The hash tags of a set are contiguous, so a lookup rarely touches a slot other than the matching
- * one. The table grows to at most 32,768 sets (14.5 MiB). Long keys are not cached.
+ * one. The table grows to at most 32,768 sets (16.5 MiB). Long keys are not cached.
  *
  * <p>The cache only mirrors stored data, so it can be discarded between entries without affecting
  * results. If a batch fails to be written, replace the cache with a new one. Not thread-safe; used
@@ -31,7 +31,7 @@ public final class KvHeaderCache {
 
   /**
    * The length of the longest key that fits in a slot. The slot layout is {@code keyLength:1 key:59
-   * recordSize:4 header:48}.
+   * recordSize:4 header:64}.
    */
   private static final int MAX_KEY_BYTES = 59;
 
@@ -101,7 +101,9 @@ public final class KvHeaderCache {
     int hash = RecordHasher.hash32(key);
     int slot = slotOf(key, hash);
     if (record != null && key.size() <= MAX_KEY_BYTES) {
-      store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), record.array(), 0);
+      // A record without revisions can be shorter than the space for the header.
+      byte[] header = record.size() < KvRecord.HEADER ? Arrays.copyOf(record.array(), KvRecord.HEADER) : record.array();
+      store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), header, 0);
     } else if (slot >= 0) {
       tags[slot] = 0;
       used--;

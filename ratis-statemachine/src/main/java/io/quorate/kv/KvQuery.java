@@ -20,18 +20,19 @@ public final class KvQuery {
 
   private KvQuery() {}
 
-  public static Optional<KeyValue> get(StateReader state, Bytes key) {
-    return decodeIfPresent(key, state.get(ColumnFamily.KV, key));
+  static Optional<KeyValue> get(StateReader state, long timeMs, Bytes key) {
+    return decodeIfPresent(key, state.get(ColumnFamily.KV, key), timeMs);
   }
 
   /**
    * Reads several keys from a snapshot and returns the results in the order of the keys.
    *
    * @param index the index of the last log entry included in the snapshot
+   * @param timeMs the cluster time of that entry
    * @param cache the read cache, which is consulted first and populated on a miss
    */
   public static List<Optional<KeyValue>> getAll(
-      Snapshot state, long index, KvCache cache, List<Bytes> keys) {
+      Snapshot state, long index, long timeMs, KvCache cache, List<Bytes> keys) {
     state.checkOpen();
     var results = new ArrayList<Optional<KeyValue>>(keys.size());
     var misses = new ArrayList<Integer>();
@@ -40,7 +41,7 @@ public final class KvQuery {
       if (cached == null) {
         misses.add(results.size());
       }
-      results.add(decodeIfPresent(key, cached));
+      results.add(decodeIfPresent(key, cached, timeMs));
     }
     for (int from = 0; from < misses.size(); from += MULTI_GET_KEYS) {
       List<Integer> positions =
@@ -54,14 +55,14 @@ public final class KvQuery {
         if (record != null) {
           cache.admit(key, record, index);
         }
-        results.set(positions.get(i), decodeIfPresent(key, record));
+        results.set(positions.get(i), decodeIfPresent(key, record, timeMs));
       }
     }
     return results;
   }
 
   /** Reads one key from a snapshot at the given log index, using the read cache. */
-  public static Optional<KeyValue> get(Snapshot state, long index, KvCache cache, Bytes key) {
+  public static Optional<KeyValue> get(Snapshot state, long index, long timeMs, KvCache cache, Bytes key) {
     state.checkOpen();
     Bytes record = cache.find(key, index);
     if (record == null) {
@@ -70,17 +71,17 @@ public final class KvQuery {
         cache.admit(key, record, index);
       }
     }
-    return decodeIfPresent(key, record);
+    return decodeIfPresent(key, record, timeMs);
   }
 
-  private static Optional<KeyValue> decodeIfPresent(Bytes key, @Nullable Bytes stored) {
-    return stored == null ? Optional.empty() : Optional.of(KvRecord.decode(key, stored));
+  private static Optional<KeyValue> decodeIfPresent(Bytes key, @Nullable Bytes stored, long timeMs) {
+    return stored == null ? Optional.empty() : Optional.of(KvRecord.decode(key, stored, timeMs));
   }
 
   /** Returns the record of a key with its value left empty. */
-  static Optional<KeyValue> header(StateReader state, Bytes key) {
+  static Optional<KeyValue> header(StateReader state, long timeMs, Bytes key) {
     Bytes stored = state.get(ColumnFamily.KV, key);
-    return stored == null ? Optional.empty() : Optional.of(KvRecord.withoutValue(key, stored));
+    return stored == null ? Optional.empty() : Optional.of(KvRecord.withoutValue(key, stored, timeMs));
   }
 
   /**
@@ -92,8 +93,8 @@ public final class KvQuery {
    * @param keysOnly whether to return the records with empty values
    */
   public static RangeScanPage scan(
-      StateReader state, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    var slice = new Slice(state, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
+      StateReader state, long timeMs, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
+    var slice = new Slice(state, timeMs, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
     state.scan(ColumnFamily.KV, start, end, slice);
     return new RangeScanPage(slice.records, slice.resume);
   }
@@ -103,14 +104,16 @@ public final class KvQuery {
     private static final int RECORD_OVERHEAD = 256;
 
     private final StateReader state;
+private final long timeMs;
     private final int limit;
     private final boolean keysOnly;
     private long bytesLeft;
     private final ArrayList<KeyValue> records = new ArrayList<>();
     private Bytes resume = Bytes.EMPTY;
 
-    Slice(StateReader state, int limit, long byteBudget, boolean keysOnly) {
+    Slice(StateReader state, long timeMs, int limit, long byteBudget, boolean keysOnly) {
       this.state = state;
+this.timeMs = timeMs;
       this.limit = limit;
       this.bytesLeft = byteBudget;
       this.keysOnly = keysOnly;
@@ -124,8 +127,8 @@ public final class KvQuery {
       }
       KeyValue record =
           keysOnly
-              ? KvRecord.withoutValue(key, value.head(KvRecord.HEADER))
-              : KvRecord.decode(key, value.bytes());
+              ? KvRecord.withoutValue(key, value.head(KvRecord.HEADER), timeMs)
+              : KvRecord.decode(key, value.bytes(), timeMs);
       state.retain(RECORD_OVERHEAD + 2L * (key.size() + record.value().size()));
       records.add(record);
       bytesLeft -= key.size() + record.value().size();

@@ -1,6 +1,7 @@
 package io.quorate.kv;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
@@ -12,6 +13,7 @@ import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +21,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
  * a key that is deleted and recreated within one entry; see {@link DeletedRecordVersions}.
+ *
+ * <p>Puts, deletes and comparisons do not check whether a key's time to live has passed. The caller
+ * removes such keys first with {@link #expireIfDue}, because an expiry has a revision of its own.
  */
 public final class KvTable {
   private final Batch batch;
   private final KvHeaderCache headers;
+private final KeyExpiryIndex expiries;
   private final KvChangeListener effects;
 
   private final DeletedRecordVersions deletedVersions;
@@ -32,9 +38,10 @@ public final class KvTable {
    *
    * @param headers the header cache, which the caller must update at the end of the entry
    */
-  public KvTable(Batch batch, KvHeaderCache headers, KvChangeListener effects) {
+  public KvTable(Batch batch, KvHeaderCache headers, KeyExpiryIndex expiries, KvChangeListener effects) {
     this.batch = batch;
     this.headers = headers;
+this.expiries = expiries;
     this.effects = effects;
     this.deletedVersions = new DeletedRecordVersions(batch);
   }
@@ -55,11 +62,15 @@ public final class KvTable {
             1 + (old == null ? deletedVersions.of(put.key()) : old.version()),
             old == null ? batch.index() : old.createIndex(),
             batch.index(),
-            put.leaseId());
-    batch.put(ColumnFamily.KV, put.key(), KvRecord.encode(record, batch.hasher()));
+            put.leaseId(), batch.revision(), old == null ? batch.revision() : old.createRevision(), put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs());
+    batch.put(ColumnFamily.KV, put.key(), KvRecord.encode(record, batch.timeMs(), batch.hasher()));
+    if (old != null) {
+      expiries.remove(old, batch);
+    }
+    expiries.add(record, batch);
     effects.put(record, old == null ? 0 : old.leaseId());
     return new Result.PutDone(
-        record.version(), record.createIndex(), put.returnPrevious() ? old : null);
+        record.version(), record.createIndex(), record.createRevision(), put.returnPrevious() ? old : null);
   }
 
   public Result delete(KvOperation.Delete delete) {
@@ -70,18 +81,44 @@ public final class KvTable {
     if (old == null) {
       return new Result.Deleted(false, null);
     }
-    remove(old);
-    return new Result.Deleted(true, delete.returnPrevious() ? old : null);
+    remove(old, false);
+ return new Result.Deleted(true, delete.returnPrevious() ? old : null);
   }
 
   /**
    * Deletes a key whose lease was revoked or has expired. Does nothing if the key does not exist.
    */
-  public void delete(Bytes key) {
+  public void delete(Bytes key, boolean expired) {
     KeyValue old = withoutValue(key);
     if (old != null) {
-      remove(old);
+      remove(old, expired);
     }
+  }
+
+  /** Returns false if it is certain that no key's time to live has passed. */
+  public boolean mayHaveExpiredKeys() {
+    return expiries.nextMs() <= batch.timeMs();
+  }
+
+  /** Deletes a key if its time to live has passed. */
+  public void expireIfDue(Bytes key) {
+    KeyValue old = withoutValue(key);
+    if (old != null && old.ttlMs() <= 0) {
+      discard(old, true);
+    }
+  }
+
+  /** Deletes expired keys, earliest first, up to the command's limit and the work limit. */
+  public Result expire(Command.ExpireKeys command) {
+    for (Bytes key : expiries.due(command.limit(), batch)) {
+      KeyValue old = Objects.requireNonNull(withoutValue(key), "expiry index refers to a missing key");
+      if (batch.budget().isExhausted()) {
+        expiries.postpone(old, batch);
+        break;
+      }
+      discard(old, true);
+    }
+    return new Result.Done();
   }
 
   /**
@@ -97,7 +134,7 @@ public final class KvTable {
     chunk.headers.forEach(
         (key, header) -> {
           batch.setBase(ColumnFamily.KV, key, Hash128.read(header.array(), 0));
-          remove(KvRecord.withoutValue(key, header));
+          remove(forEntry(KvRecord.withoutValue(key, header, batch.timeMs())), false);
         });
     return new Result.RangeDeleted(chunk.headers.size(), !chunk.resume.isEmpty(), chunk.resume);
   }
@@ -150,41 +187,55 @@ public final class KvTable {
   }
 
   public @Nullable KeyValue get(Bytes key) {
-    return KvQuery.get(batch, key).orElse(null);
+    return KvQuery.get(batch, batch.timeMs(), key).map(this::forEntry).orElse(null);
   }
 
   /** Returns the record of a key with its value left empty, or null if the key does not exist. */
   private @Nullable KeyValue withoutValue(Bytes key) {
     KvHeaderCache.Cached cached = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
     if (cached == null) {
-      return KvQuery.header(batch, key).orElse(null);
+      return KvQuery.header(batch, batch.timeMs(), key).map(this::forEntry).orElse(null);
     }
     // Charge a cache hit like a miss, because every node must count the same amount of work.
     batch.budget().read(key.size() + cached.recordSize());
     batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
-    return KvRecord.withoutValue(key, cached.header());
+    return forEntry(KvRecord.withoutValue(key, cached.header(), batch.timeMs()));
   }
 
-  private void remove(KeyValue old) {
-    batch.delete(ColumnFamily.KV, old.key());
+  /**
+   * Omits the derived revisions from a record until the log has revisions. Results are stored in
+   * sessions, so they must have the same bytes as on a node that runs an older release.
+   */
+  private KeyValue forEntry(KeyValue record) {
+    return batch.revision() == 0 ? record.withoutRevisions() : record;
+  }
+
+  private void remove(KeyValue old, boolean expired) {
     deletedVersions.add(old.key(), old.version());
-    effects.deleted(
-        new KeyValue(
-            old.key(),
-            Bytes.EMPTY,
-            old.version(),
-            old.createIndex(),
-            old.modifyIndex(),
-            old.leaseId()));
+    discard(old, expired);
+  }
+
+  /**
+   * Deletes a key without remembering its version. This is enough for a key whose time to live has
+   * passed, because the current entry cannot have created it.
+   */
+  private void discard(KeyValue old, boolean expired) {
+    batch.delete(ColumnFamily.KV, old.key());
+    expiries.remove(old, batch);
+    effects.deleted(old.withoutValue(), expired);
   }
 
   private static boolean satisfies(Precondition precondition, @Nullable KeyValue old) {
-    return precondition.isSatisfiedBy(version(old), old == null ? 0 : old.createIndex());
+    return old == null
+        ? precondition.isSatisfiedBy(0, 0, 0)
+        : precondition.isSatisfiedBy(old.version(), old.createIndex(), old.revision());
   }
 
   private static Result preconditionFailed(
       Bytes key, Precondition precondition, @Nullable KeyValue old) {
-    return precondition.rejection("key " + key, version(old), old == null ? 0 : old.createIndex());
+    return old == null
+        ? precondition.rejection("key " + key, 0, 0, 0)
+        : precondition.rejection("key " + key, old.version(), old.createIndex(), old.revision());
   }
 
   private static long version(@Nullable KeyValue record) {

@@ -12,12 +12,29 @@ import org.jspecify.annotations.Nullable;
  *
  * @param expiresMs the cluster time at which the lease expires, which is also its key in the expiry
  *     index
- * @param ending whether the lease was revoked or has expired and its keys are being deleted; such a
- *     lease cannot be renewed
+ * @param state whether the lease is active, or why its keys are being deleted
  * @param owner the user who was granted the lease, or an empty string if it has no owner
  */
-record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, String owner) {
+record Lease(long id, long ttlMs, long expiresMs, State state, long keys, String owner) {
   private static final int FIXED_BYTES = 25;
+
+  /** The stage of a lease's life. Only an active lease can be renewed. */
+  enum State {
+    ACTIVE(0),
+    /** The lease has expired, or was revoked before the log had revisions. */
+    EXPIRED(1),
+    REVOKED(2);
+
+    private final byte stored;
+
+    State(int stored) {
+      this.stored = (byte) stored;
+    }
+
+    static State of(byte stored) {
+      return stored == ACTIVE.stored ? ACTIVE : stored == REVOKED.stored ? REVOKED : EXPIRED;
+    }
+  }
 
   static @Nullable Lease read(StateReader state, long id) {
     Bytes stored = state.get(ColumnFamily.LEASE, Keyspace.leaseHeader(id));
@@ -30,7 +47,7 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, Str
         id,
         buffer.getLong(),
         buffer.getLong(),
-        buffer.get() != 0,
+        State.of(buffer.get()),
         buffer.getLong(),
         stored.from(FIXED_BYTES).utf8());
   }
@@ -41,29 +58,34 @@ record Lease(long id, long ttlMs, long expiresMs, boolean ending, long keys, Str
         ByteBuffer.allocate(FIXED_BYTES + name.size())
             .putLong(ttlMs)
             .putLong(expiresMs)
-            .put((byte) (ending ? 1 : 0))
+            .put(state.stored)
             .putLong(keys)
             .put(name.array())
             .array());
   }
 
+  /** Returns whether the lease was revoked or has expired, and its keys are being deleted. */
+  boolean ending() {
+    return state != State.ACTIVE;
+  }
+
   boolean aliveAt(long timeMs) {
-    return !ending && expiresMs > timeMs;
+    return !ending() && expiresMs > timeMs;
   }
 
   Lease withExpiry(long newExpiresMs) {
-    return new Lease(id, ttlMs, newExpiresMs, ending, keys, owner);
+    return new Lease(id, ttlMs, newExpiresMs, state, keys, owner);
   }
 
   Lease withKeys(long newKeys) {
-    return new Lease(id, ttlMs, expiresMs, ending, newKeys, owner);
+    return new Lease(id, ttlMs, expiresMs, state, newKeys, owner);
   }
 
-  Lease markEnding() {
-    return new Lease(id, ttlMs, expiresMs, true, keys, owner);
+  Lease withState(State next) {
+    return new Lease(id, ttlMs, expiresMs, next, keys, owner);
   }
 
   LeaseInfo infoAt(long timeMs) {
-    return new LeaseInfo(id, ttlMs, ending ? 0 : Math.max(0, expiresMs - timeMs), keys, ending);
+    return new LeaseInfo(id, ttlMs, ending() ? 0 : Math.max(0, expiresMs - timeMs), keys, ending());
   }
 }

@@ -7,8 +7,10 @@ public interface LeaseChangeListener {
   /**
    * Deletes a key whose lease was revoked or has expired. The implementation must call {@link
    * LeaseTable#detach} for the key.
+   *
+   * @param expired whether to record the deletion as an expiry
    */
-  void deleteKey(Bytes key);
+  void deleteKey(Bytes key, boolean expired);
 
   /**
    * Called when a lease is granted, is revoked or expires.

@@ -150,6 +150,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     for (ProposedCommand proposed : entry.commands()) {
       if (proposed.command() instanceof Command.Operation
           || proposed.command() instanceof Command.ExpireLeases
+          || proposed.command() instanceof Command.ExpireKeys
           || proposed.command() instanceof Command.ChangeAuth) {
         return true;
       }

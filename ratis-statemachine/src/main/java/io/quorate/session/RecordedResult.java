@@ -27,12 +27,12 @@ record RecordedResult(long index, @Nullable OperationResult result) {
                 0),
             index,
             false)
-        : new AppliedCommand(ResultCodec.decode(result), index, true);
+        : new AppliedCommand(ResultCodec.decode(result), index, true, result.getRevision());
   }
 
   Result.Resolved toResolved() {
     return result == null
-        ? new Result.Resolved(false, null, 0)
-        : new Result.Resolved(true, ResultCodec.decode(result), index);
+        ? new Result.Resolved(false, null, 0, 0)
+        : new Result.Resolved(true, ResultCodec.decode(result), index, result.getRevision());
   }
 }

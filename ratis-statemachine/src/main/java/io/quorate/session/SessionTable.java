@@ -305,7 +305,7 @@ public final class SessionTable {
     }
     addResult(session, resolve.sequence(), null, batch);
     effects.changed(session.id, "abandoned", resolve.sequence(), batch);
-    return new Result.Resolved(false, null, 0);
+    return new Result.Resolved(false, null, 0, 0);
   }
 
   /**

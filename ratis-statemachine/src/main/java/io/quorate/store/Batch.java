@@ -35,6 +35,7 @@ public final class Batch implements StateReader {
   private final Map<ColumnFamily, BatchIndex> slots = new EnumMap<>(ColumnFamily.class);
   private final List<Appended> appended = new ArrayList<>();
   private final WorkBudget budget = new WorkBudget();
+  private long revision;
   private @Nullable Deque<Runnable> undo;
 
   private record Appended(ColumnFamily columnFamily, Bytes key, Bytes value) {}
@@ -71,6 +72,18 @@ public final class Batch implements StateReader {
 
   public long wallMs() {
     return wallMs;
+  }
+
+  /**
+   * Returns the revision that the current operation gets if it changes a key, a document or a
+   * collection, or 0 if the log has no revisions yet.
+   */
+  public long revision() {
+    return revision;
+  }
+
+  public void setRevision(long next) {
+    revision = next;
   }
 
   public RecordHasher hasher() {

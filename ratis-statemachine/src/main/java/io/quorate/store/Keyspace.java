@@ -10,10 +10,11 @@ import java.nio.charset.StandardCharsets;
  * a size in bytes.
  *
  * <pre>
- * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 value
+ * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 [revision:8 createRevision:8] value; see KvRecord
  * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
  *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
+ *          't' expires:8 user key         → (empty)          keys with a time to live, by expiration time
  *          'a'                            → AuthPolicy (auth.proto); absent until the policy is first changed
  * session  'h' sessionId:8                → expires:8 opened:8 acknowledged:8 flags:1 [ownerLength:2 owner] client
  *          'i' sessionId:8 index:8        → the session's results from one log entry; see ResultRecord
@@ -30,6 +31,8 @@ import java.nio.charset.StandardCharsets;
  * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4
+ *          'r'                            → last revision:8, epoch of the last revision jump:8
+ *          't'                            → lower bound on the expiration times of keys:8
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
@@ -37,7 +40,7 @@ import java.nio.charset.StandardCharsets;
  * document 'c' name                       → collection:8 Collection (document.proto)
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
  *          'n' collection:8               → document count:8
- *          'd' collection:8 id            → version:8 createIndex:8 modifyIndex:8 hashOfVectorRecord:16 hashOfVector:16 metadata
+ *          'd' collection:8 id            → version:8 createIndex:8 modifyIndex:8 hashOfVectorRecord:16 hashOfVector:16 [revision:8 createRevision:8] metadata
  *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
  *          'i' collection:8 field:1 kind:1 value id → id     documents by indexed field
  * vector   collection:8 id                → 4-byte floats, little-endian
@@ -48,17 +51,20 @@ public final class Keyspace {
    * The version of the on-disk format. Increment it for every change that an older release cannot
    * read, and migrate the data when the database is opened.
    */
-  public static final int FORMAT = 4;
+  public static final int FORMAT = 5;
 
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");
   public static final Bytes ENTRY_VERSION_KEY = Bytes.utf8("v");
+  public static final Bytes REVISION_KEY = Bytes.utf8("r");
+  public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");
   public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
   public static final Bytes CHANGE_LOG_KEY = Bytes.utf8("c");
   public static final Bytes CHANGE_SEGMENTS = Bytes.utf8("g");
   public static final Bytes DIGEST_MARKS = Bytes.utf8("m");
   public static final Bytes LEASE_HEADERS = Bytes.utf8("h");
   public static final Bytes LEASE_EXPIRIES = Bytes.utf8("e");
+  public static final Bytes KEY_EXPIRIES = Bytes.utf8("t");
   public static final Bytes SESSION_EXPIRIES = Bytes.utf8("e");
   public static final Bytes NODES = Bytes.utf8("n");
   public static final Bytes REMOVED = Bytes.utf8("r");
@@ -90,9 +96,13 @@ public final class Keyspace {
     return leaseKeys(leaseId).concat(userKey);
   }
 
-  /** Extracts the user key from a key built by {@link #leaseKey}. */
+  /** Extracts the user key from a key built by {@link #leaseKey} or {@link #keyExpiry}. */
   public static Bytes userKey(Bytes leaseKey) {
     return leaseKey.from(9);
+  }
+
+  public static Bytes keyExpiry(long expiresMs, Bytes userKey) {
+    return key('t', expiresMs).concat(userKey);
   }
 
   public static Bytes leaseExpiry(long expiresMs, long leaseId) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class CodecTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Bytes VALUE = Bytes.wrap(new byte[] {0, -1, 1});
-  private static final KeyValue RECORD = new KeyValue(KEY, VALUE, 3, 4, 5, 6);
+  private static final KeyValue RECORD = new KeyValue(KEY, VALUE, 3, 4, 5, 6, 7, 8, 9);
 
   private static final Collection COLLECTION =
       Collection.newBuilder().setName("docs").setDimension(2).addIndexes("year").build();
@@ -82,6 +82,8 @@ class CodecTest {
           new SessionOperation.Close(1),
           new SessionOperation.Resolve(1, 2),
           new Command.ExpireLeases(5),
+new Command.ExpireKeys(5),
+new KvOperation.Put(KEY, VALUE, Precondition.revision(4), 0, false, 250),
           new Command.ExpireSessions(6),
           new Command.RegisterNode("id", "name", "g:1", "r:2", "h:3", "0.1.0", "learner", true),
           new Command.ForgetNode("id", true),
@@ -97,8 +99,8 @@ class CodecTest {
 
   private static final List<Result> RESULTS =
       List.of(
-          new Result.PutDone(1, 2, null),
-          new Result.PutDone(1, 2, RECORD),
+          new Result.PutDone(1, 2, 3, null),
+          new Result.PutDone(1, 2, 3, RECORD),
           new Result.Deleted(false, null),
           new Result.Deleted(true, RECORD),
           new Result.RangeDeleted(3, true, KEY),
@@ -107,8 +109,8 @@ class CodecTest {
               true, List.of(new Result.Found(null), new Result.Found(RECORD))),
           new Result.LeaseDone(1, 2, 3, 4, true),
           new Result.SessionOpened(1, 2),
-          new Result.Resolved(false, null, 0),
-          new Result.Resolved(true, new Result.Deleted(true, null), 8),
+          new Result.Resolved(false, null, 0, 0),
+          new Result.Resolved(true, new Result.Deleted(true, null), 8, 9),
           new Result.CollectionDone(COLLECTION.toBuilder().setDocuments(3).build()),
           new Result.DocumentsPut(List.of(1L, 2L), List.of(8L, 9L)),
           new Result.DocumentsDeleted(2),

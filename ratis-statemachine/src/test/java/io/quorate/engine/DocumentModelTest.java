@@ -64,6 +64,7 @@ class DocumentModelTest {
 
   private Random random = new Random();
   private long index;
+  private long revision;
 
   @Test
   void documentOperationsMatchTheModel(@TempDir Path directory) {
@@ -86,6 +87,8 @@ class DocumentModelTest {
               dropped.clear();
               for (int i = 0; i < found.size(); i++) {
                 Command command = entry.commands().get(i).command();
+                // RevisionTest and ModelTest check how revisions are assigned.
+                revision = found.get(i).revision();
                 assertEquals(
                     normalize(execute(command)),
                     normalize(found.get(i).result()),
@@ -339,6 +342,8 @@ class DocumentModelTest {
                   1 + (old == null ? deletedVersions.getOrDefault(name, 0L) : old.getVersion()))
               .setCreateIndex(old == null ? index : old.getCreateIndex())
               .setModifyIndex(index)
+              .setRevision(revision)
+              .setCreateRevision(old == null ? revision : old.getCreateRevision())
               .build();
       collection.byId.put(document.getId(), written);
       versions.add(written.getVersion());

@@ -10,7 +10,9 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
+import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
+import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
@@ -137,6 +139,38 @@ class FormatTest {
       assertEquals(Result.Reason.SESSION_EXPIRED, Driver.reason(results.getFirst().result()));
       assertInstanceOf(Result.PutDone.class, results.getLast().result());
       assertEquals(AuthTable.INITIAL_POLICY, driver.engine.authPolicy());
+    }
+  }
+
+  @Test
+  void oldRecordsDeriveTheirRevisionsAndNewOnesAreHigher() {
+    KeyValue old;
+    try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
+      old = firstRecord(engine);
+      assertEquals(old.modifyIndex(), old.revision());
+      assertEquals(old.createIndex(), old.createRevision());
+      assertEquals(STATE_AT, engine.revision());
+      var swap =
+          ProposedCommand.of(
+              new KvOperation.Put(old.key(), Bytes.utf8("new"), Precondition.revision(old.revision()), 0, false));
+      var results = engine.apply(4, 121, new Entry(engine.timeMs(), 0, List.of(swap, swap)));
+      assertEquals(122, results.getFirst().revision());
+      assertEquals(Result.Reason.PRECONDITION_FAILED, Driver.reason(results.getLast().result()));
+      engine.flush();
+    }
+    try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+        StateView view = engine.view()) {
+      KeyValue updated = firstRecord(engine);
+      assertEquals("new", updated.value().utf8());
+      assertEquals(122, updated.revision());
+      assertEquals(old.createIndex(), updated.createRevision());
+      assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
+    }
+  }
+
+  private static KeyValue firstRecord(Engine engine) {
+    try (StateView view = engine.view()) {
+      return view.scan(Bytes.EMPTY, Bytes.EMPTY, 1, 1, false).records().getFirst();
     }
   }
 

@@ -28,15 +28,15 @@ class KvTest extends EngineFixture {
     driver.run(PUT);
     driver.run(PUT);
     driver.run(DELETE);
-    assertEquals(new Result.PutDone(1, 4, null), driver.run(PUT));
+    assertEquals(new Result.PutDone(1, 4, 5, null), driver.run(PUT));
     var results =
         driver.entry(
             ProposedCommand.of(DELETE),
             ProposedCommand.of(PUT),
             ProposedCommand.of(DELETE),
             ProposedCommand.of(PUT));
-    assertEquals(new Result.PutDone(2, 5, null), results.get(1).result());
-    assertEquals(new Result.PutDone(3, 5, null), results.get(3).result());
+    assertEquals(new Result.PutDone(2, 5, 7, null), results.get(1).result());
+    assertEquals(new Result.PutDone(3, 5, 9, null), results.get(3).result());
   }
 
   @Test
@@ -49,7 +49,7 @@ class KvTest extends EngineFixture {
         "expected key key version 7; it has version 1, created at index 1", rejected.message());
     var again = new KvOperation.Put(KEY, Bytes.EMPTY, new Precondition(false, 1, 1), 0, true);
     assertEquals(
-        new Result.PutDone(2, 1, new KeyValue(KEY, Bytes.utf8("v"), 1, 1, 1, 0)),
+        new Result.PutDone(2, 1, 2, new KeyValue(KEY, Bytes.utf8("v"), 1, 1, 1, 0, 2, 2, KeyValue.NO_TTL)),
         driver.run(again));
   }
 

@@ -14,6 +14,7 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +31,13 @@ final class Model {
   TreeMap<Bytes, Long> deletedInEntry = new TreeMap<>();
   final TreeMap<Long, Lease> leases = new TreeMap<>();
   final TreeMap<Long, Session> sessions = new TreeMap<>();
+  
+  /** The last revision, or 0 before the first entry that has revisions. */
+  long revision;
+
+  /** Whether the current operation has written or deleted a key. */
+  private boolean changed;
+
   long index;
   int version;
   boolean groupsResults;
@@ -88,8 +96,13 @@ final class Model {
     index = atIndex;
     version = entry.version();
     groupsResults = version >= Entry.RESULTS_PER_ENTRY;
+    long elapsedMs = entry.timeMs() - timeMs;
     timeMs = entry.timeMs();
     deletedInEntry.clear();
+    if (revision == 0 && version >= Entry.REVISIONS) {
+      revision = index;
+    }
+    keys.replaceAll((key, record) -> current(record, elapsedMs));
     var results = new ArrayList<AppliedCommand>();
     for (int i = 0; i < entry.commands().size(); i++) {
       results.add(apply(entry.commands().get(i), i));
@@ -100,7 +113,7 @@ final class Model {
   private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
     Session session = sessions.get(proposed.sessionId());
     if (proposed.sessionId() == 0) {
-      return new AppliedCommand(execute(proposed, ordinal), index, false);
+      return run(proposed, ordinal);
     }
     if (session == null || !alive(session)) {
       return new AppliedCommand(rejected(Result.Reason.SESSION_EXPIRED), index, false);
@@ -116,7 +129,7 @@ final class Model {
     }
     AppliedCommand before = session.results.get(sequence);
     if (before != null) {
-      return new AppliedCommand(before.result(), before.index(), true);
+      return new AppliedCommand(before.result(), before.index(), true, before.revision());
     }
     if (session.tombstones.contains(sequence)) {
       return new AppliedCommand(rejected(Result.Reason.ABANDONED), -1, false);
@@ -124,7 +137,7 @@ final class Model {
     if (session.retainedResults() >= sessionMaxResults) {
       return new AppliedCommand(rejected(Result.Reason.OVERLOADED), index, false);
     }
-    var applied = new AppliedCommand(execute(proposed, ordinal), index, false);
+    AppliedCommand applied = run(proposed, ordinal);
     if (!session.ended) {
       session.results.put(sequence, applied);
       if (groupsResults) {
@@ -134,6 +147,53 @@ final class Model {
       }
     }
     return applied;
+  }
+
+  /** Returns a record as a read reports it after some time has passed. */
+  private KeyValue current(KeyValue record, long elapsedMs) {
+    return revision == 0 ? record : withRevisions(record, elapsedMs);
+  }
+
+  static KeyValue withRevisions(KeyValue record, long elapsedMs) {
+    boolean derived = record.revision() == 0;
+    return new KeyValue(
+        record.key(),
+        record.value(),
+        record.version(),
+        record.createIndex(),
+        record.modifyIndex(),
+        record.leaseId(),
+        derived ? record.modifyIndex() : record.revision(),
+        derived ? record.createIndex() : record.createRevision(),
+        record.hasTtl() ? record.ttlMs() - elapsedMs : KeyValue.NO_TTL);
+  }
+
+  private AppliedCommand run(ProposedCommand proposed, int ordinal) {
+    if (proposed.command() instanceof KvOperation operation
+        && keys.values().removeIf(record -> record.ttlMs() <= 0 && operation.keys().contains(record.key()))) {
+      revision++;
+    }
+    changed = false;
+    Result result = execute(proposed, ordinal);
+    boolean hasRevision = revision != 0 && changed && !(result instanceof Result.Rejected);
+    return new AppliedCommand(result, index, false, hasRevision ? ++revision : 0);
+  }
+
+  private Result expireKeys(int limit) {
+    List<KeyValue> due =
+        keys.values().stream()
+            .filter(record -> record.ttlMs() <= 0)
+            .sorted(Comparator.comparingLong(KeyValue::ttlMs))
+            .limit(limit)
+            .toList();
+    changed = keys.values().removeAll(due);
+    return new Result.Done();
+  }
+
+  private static Result preconditionFailed(@Nullable KeyValue old) {
+    return old == null
+        ? rejected(Result.Reason.PRECONDITION_FAILED)
+        : new Result.Rejected(Result.Reason.PRECONDITION_FAILED, "", old.version(), old.revision());
   }
 
   private boolean alive(Session session) {
@@ -192,6 +252,7 @@ final class Model {
         yield new Result.Done();
       }
       case SessionOperation.Resolve resolve -> resolve(resolve, proposed);
+      case Command.ExpireKeys expire -> expireKeys(expire.limit());
       case Command.ExpireLeases expire -> expireLeases(expire.limit());
       // The model ignores this command, because clients cannot observe whether an expired session
       // is still stored.
@@ -207,24 +268,25 @@ final class Model {
   private Result put(KvOperation.Put put) {
     KeyValue old = keys.get(put.key());
     if (!isSatisfied(put.precondition(), old)) {
-      return new Result.Rejected(
-          Result.Reason.PRECONDITION_FAILED, "", old == null ? 0 : old.version());
+      return preconditionFailed(old);
     }
     if (put.leaseId() != 0 && !alive(leases.get(put.leaseId()))) {
       return new Result.Rejected(Result.Reason.NOT_FOUND, "", old == null ? 0 : old.version());
     }
     long version = 1 + (old == null ? deletedInEntry.getOrDefault(put.key(), 0L) : old.version());
     long created = old == null ? index : old.createIndex();
-    keys.put(
-        put.key(), new KeyValue(put.key(), put.value(), version, created, index, put.leaseId()));
-    return new Result.PutDone(version, created, put.returnPrevious() ? old : null);
+    long next = revision == 0 ? 0 : revision + 1;
+    long createRevision = old == null ? next : old.createRevision();
+    long ttlMs = put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs();
+    keys.put(put.key(), new KeyValue(put.key(), put.value(), version, created, index, put.leaseId(), next, createRevision, ttlMs));
+    changed = true;
+    return new Result.PutDone(version, created, createRevision, put.returnPrevious() ? old : null);
   }
 
   private Result delete(KvOperation.Delete delete) {
     KeyValue old = keys.get(delete.key());
     if (!isSatisfied(delete.precondition(), old)) {
-      return new Result.Rejected(
-          Result.Reason.PRECONDITION_FAILED, "", old == null ? 0 : old.version());
+      return preconditionFailed(old);
     }
     remove(delete.key());
     return new Result.Deleted(old != null, delete.returnPrevious() ? old : null);
@@ -234,6 +296,7 @@ final class Model {
     KeyValue old = keys.remove(key);
     if (old != null) {
       deletedInEntry.put(key, old.version());
+      changed = true;
     }
   }
 
@@ -288,7 +351,9 @@ final class Model {
               case VERSION -> record.version();
               case CREATE_INDEX -> record.createIndex();
               case MODIFY_INDEX -> record.modifyIndex();
-              case LEASE -> record.leaseId();
+              case REVISION -> record.revision();
+case CREATE_REVISION -> record.createRevision();
+case LEASE -> record.leaseId();
               case EXISTS, VALUE -> 1;
             };
     return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
@@ -311,7 +376,8 @@ final class Model {
       return precondition.absent() && old == null;
     }
     return List.of(0L, old.version()).contains(precondition.version())
-        && List.of(0L, old.createIndex()).contains(precondition.createIndex());
+        && List.of(0L, old.createIndex()).contains(precondition.createIndex())
+ && List.of(0L, old.revision()).contains(precondition.revision());
   }
 
   private Result resolve(SessionOperation.Resolve resolve, ProposedCommand proposed) {
@@ -327,7 +393,7 @@ final class Model {
     }
     AppliedCommand known = session.results.get(resolve.sequence());
     if (known != null) {
-      return new Result.Resolved(true, known.result(), known.index());
+      return new Result.Resolved(true, known.result(), known.index(), known.revision());
     }
     if (!session.tombstones.contains(resolve.sequence())
         && session.retainedResults() >= 2 * sessionMaxResults) {
@@ -336,7 +402,7 @@ final class Model {
     if (session.tombstones.add(resolve.sequence())) {
       session.addOwnGroup(resolve.sequence());
     }
-    return new Result.Resolved(false, null, 0);
+    return new Result.Resolved(false, null, 0, 0);
   }
 
   private Result expireLeases(int limit) {

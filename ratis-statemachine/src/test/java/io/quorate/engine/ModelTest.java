@@ -55,8 +55,7 @@ class ModelTest {
   }
 
   private static Entry settings() {
-    return new Entry(
-        1_000,
+    return new Entry(1, 1_000,
         1_000,
         List.of(ProposedCommand.of(new Command.Configure(500, 0, 0, TTL_MS, MAX_RESULTS, 0))));
   }
@@ -64,7 +63,7 @@ class ModelTest {
   private static void compare(Model model, Engine engine) {
     try (StateView view = engine.view()) {
       assertEquals(
-          List.copyOf(model.keys.values()),
+          model.keys.values().stream().map(record -> Model.withRevisions(record, 0)).toList(),
           view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1 << 30, false).records());
       assertEquals(
           List.copyOf(model.leases.keySet()),
@@ -98,16 +97,16 @@ class ModelTest {
         applied.result() instanceof Result.Rejected rejected
             && rejected.reason() == Result.Reason.ABANDONED;
     return new AppliedCommand(
-        normalize(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate());
+        normalize(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate(), applied.revision());
   }
 
   private static Result normalize(Result result) {
     return switch (result) {
       case Result.Rejected rejected ->
-          new Result.Rejected(rejected.reason(), "", rejected.currentVersion());
+          new Result.Rejected(rejected.reason(), "", rejected.currentVersion(), rejected.currentRevision());
       case Result.Resolved resolved ->
           new Result.Resolved(
-              resolved.applied(), normalizeOrNull(resolved.result()), resolved.index());
+              resolved.applied(), normalizeOrNull(resolved.result()), resolved.index(), resolved.revision());
       default -> result;
     };
   }

@@ -27,6 +27,10 @@ final class RandomEntries {
   private final List<Long> leases = new ArrayList<>(List.of(7L));
   private final List<Client> clients = new ArrayList<>();
   private long timeMs = 1_000;
+  private long lastRevision;
+
+  /** How many more entries have a version without revisions, as before an upgrade. */
+  private int entriesBeforeUpgrade = 60;
 
   private static final class Client {
     final long session;
@@ -49,11 +53,22 @@ final class RandomEntries {
     for (int i = 1 + random.nextInt(12); i > 0; i--) {
       commands.add(proposed());
     }
-    return new Entry(1 + random.nextInt(Entry.VERSION), timeMs, timeMs + 5, commands);
+    int version = 1 + random.nextInt(isUpgraded() ? Entry.VERSION : Entry.REVISIONS - 1);
+    entriesBeforeUpgrade--;
+    return new Entry(
+        commands.stream().mapToInt(ProposedCommand::minEntryVersion).reduce(version, Math::max),
+        timeMs,
+        timeMs + 5,
+        commands);
+  }
+
+  private boolean isUpgraded() {
+    return entriesBeforeUpgrade <= 0;
   }
 
   void observe(List<AppliedCommand> results) {
     for (AppliedCommand applied : results) {
+      lastRevision = Math.max(lastRevision, applied.revision());
       if (applied.result() instanceof Result.SessionOpened opened
           && clients.stream().noneMatch(known -> known.session == opened.sessionId())) {
         clients.add(new Client(opened.sessionId()));
@@ -85,6 +100,9 @@ final class RandomEntries {
   }
 
   private Command internal() {
+    if (isUpgraded() && random.nextInt(4) == 0) {
+      return new Command.ExpireKeys(1 + random.nextInt(3));
+    }
     return switch (random.nextInt(8)) {
       case 0, 1, 2 -> new Command.ExpireLeases(1 + random.nextInt(6));
       case 3, 4 -> new Command.ExpireSessions(1 + random.nextInt(6));
@@ -139,6 +157,9 @@ final class RandomEntries {
   }
 
   private KvOperation.Put put(Precondition precondition) {
+    if (isUpgraded() && random.nextInt(4) == 0) {
+      return new KvOperation.Put(key(), value(), precondition, 0, random.nextBoolean(), 1 + random.nextInt(1_000));
+    }
     return new KvOperation.Put(
         key(), value(), precondition, random.nextInt(4) == 0 ? lease() : 0, random.nextInt(4) == 0);
   }
@@ -160,6 +181,9 @@ final class RandomEntries {
   private Compare compare() {
     var target = pick(List.of(Compare.Target.values()));
     var relation = pick(List.of(Compare.Relation.values()));
+    if (target == Compare.Target.REVISION || target == Compare.Target.CREATE_REVISION) {
+      return isUpgraded() ? new Compare(key(), target, relation, revision(), null) : compare();
+    }
     return target == Compare.Target.VALUE
         ? new Compare(key(), target, relation, 0, value())
         : new Compare(key(), target, relation, random.nextInt(4), null);
@@ -188,8 +212,13 @@ final class RandomEntries {
       case 0 -> Precondition.ABSENT;
       case 1 -> Precondition.version(1 + random.nextInt(4));
       case 2 -> new Precondition(false, random.nextInt(3), 1 + random.nextInt(40));
-      default -> Precondition.NONE;
+      case 3 -> isUpgraded() ? Precondition.revision(revision()) : Precondition.NONE;
+default -> Precondition.NONE;
     };
+  }
+
+  private long revision() {
+    return Math.max(1, lastRevision - random.nextInt(10));
   }
 
   private long lease() {

@@ -40,17 +40,17 @@ class SessionTest extends EngineFixture {
     assertFalse(first.duplicate());
     driver.run(new KvOperation.Delete(KEY));
     assertEquals(
-        new AppliedCommand(first.result(), first.index(), true),
+        new AppliedCommand(first.result(), first.index(), true, first.revision()),
         driver.run(session, 1, 0, command));
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
     assertEquals(
-        new AppliedCommand(first.result(), first.index(), true),
+        new AppliedCommand(first.result(), first.index(), true, first.revision()),
         driver.run(session, 1, 0, command));
     try (StateView view = driver.engine.view()) {
       assertEquals(
-          new AppliedCommand(first.result(), first.index(), true),
+          new AppliedCommand(first.result(), first.index(), true, first.revision()),
           view.recordedResult(session, 1).orElseThrow());
       assertTrue(view.get(KEY).isEmpty(), "the retries had no effect");
     }
@@ -63,7 +63,7 @@ class SessionTest extends EngineFixture {
         driver.entry(
             new ProposedCommand(session, 1, 0, PUT), new ProposedCommand(session, 1, 0, PUT));
     assertEquals(
-        new AppliedCommand(results.get(0).result(), results.get(0).index(), true), results.get(1));
+        new AppliedCommand(results.get(0).result(), results.get(0).index(), true, results.get(0).revision()), results.get(1));
   }
 
   @Test
@@ -237,8 +237,8 @@ class SessionTest extends EngineFixture {
   void resolvingAnUnknownOperationAbandonsItPermanently() {
     long session = driver.openSession();
     var resolve = new SessionOperation.Resolve(session, 3);
-    assertEquals(new Result.Resolved(false, null, 0), driver.run(resolve));
-    assertEquals(new Result.Resolved(false, null, 0), driver.run(resolve));
+    assertEquals(new Result.Resolved(false, null, 0, 0), driver.run(resolve));
+    assertEquals(new Result.Resolved(false, null, 0, 0), driver.run(resolve));
     assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
     driver.engine.flush();
     driver.close();
@@ -255,13 +255,13 @@ class SessionTest extends EngineFixture {
     var resolve = ProposedCommand.of(new SessionOperation.Resolve(session, 1));
     var results = driver.entry(new ProposedCommand(session, 1, 0, PUT), resolve);
     assertEquals(
-        new Result.Resolved(true, results.get(0).result(), results.get(0).index()),
+        new Result.Resolved(true, results.get(0).result(), results.get(0).index(), results.get(0).revision()),
         results.get(1).result());
     results =
         driver.entry(
             ProposedCommand.of(new SessionOperation.Resolve(session, 2)),
             new ProposedCommand(session, 2, 0, PUT));
-    assertEquals(new Result.Resolved(false, null, 0), results.get(0).result());
+    assertEquals(new Result.Resolved(false, null, 0, 0), results.get(0).result());
     assertEquals(Result.Reason.ABANDONED, reason(results.get(1).result()));
   }
 

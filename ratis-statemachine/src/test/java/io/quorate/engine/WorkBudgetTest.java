@@ -299,7 +299,7 @@ class WorkBudgetTest {
             ProposedCommand.of(put(0, 30, tags(0))),
             ProposedCommand.of(new KvOperation.Put(key(0), Bytes.EMPTY)));
     var entry =
-        EntryCodec.decode(EntryCodec.encode(new Entry(Entry.VERSION, 1, 1, commands, true)));
+        EntryCodec.decode(EntryCodec.encode(new Entry(Entry.VERSION, 1, 1, commands, true, 0)));
     assertInstanceOf(
         Result.PutDone.class, driver.engine.apply(1, ++driver.index, entry).getLast().result());
   }

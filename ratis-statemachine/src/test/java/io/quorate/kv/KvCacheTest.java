@@ -20,7 +20,7 @@ class KvCacheTest {
 
   private Bytes record(Bytes key, int valueBytes, long index) {
     return KvRecord.encode(
-        new KeyValue(key, Bytes.wrap(new byte[valueBytes]), 1, 1, index, 0), hasher);
+        new KeyValue(key, Bytes.wrap(new byte[valueBytes]), 1, 1, index, 0), 0, hasher);
   }
 
   @Test

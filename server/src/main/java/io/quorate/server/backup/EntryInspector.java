@@ -111,7 +111,7 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
               new LoggedEntry.Change("put", "", Bytes.wrap(change.getPut().getKey().toByteArray()));
           case DELETE ->
               new LoggedEntry.Change(
-                  "delete", "", Bytes.wrap(change.getDelete().getKey().toByteArray()));
+                  change.getExpired() ? "expire" : "delete", "", Bytes.wrap(change.getDelete().getKey().toByteArray()));
           case DOCUMENT ->
               new LoggedEntry.Change(
                   change.getDocument().getDeleted() ? "delete" : "put",
@@ -156,6 +156,7 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
       case SessionOperation.Close _ -> "close-session";
       case SessionOperation.Resolve _ -> "resolve";
       case Command.ExpireLeases _ -> "expire-leases";
+      case Command.ExpireKeys _ -> "expire-keys";
       case Command.ExpireSessions _ -> "expire-sessions";
       case Command.DeleteDropped _ -> "delete-dropped";
       case Command.RegisterNode _ -> "register-node";

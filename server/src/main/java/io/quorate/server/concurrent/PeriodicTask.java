@@ -22,11 +22,13 @@ public final class PeriodicTask implements AutoCloseable {
   private final Duration interval;
   private final Thread thread;
   private boolean woken;
+  private long waitMs;
   private volatile boolean closed;
 
   public PeriodicTask(String name, Duration interval, Task task) {
     this.task = task;
     this.interval = interval;
+    this.waitMs = interval.toMillis();
     this.thread = NodeThreads.platform().name(name).start(this::loop);
   }
 
@@ -37,15 +39,21 @@ public final class PeriodicTask implements AutoCloseable {
     }
   }
 
+  /** Shortens the wait before the next run to the given time. Only the task itself may call this. */
+  public void runAgainIn(long ms) {
+    waitMs = Math.clamp(ms, 1, Math.max(1, interval.toMillis()));
+  }
+
   private void loop() {
     while (!closed) {
       try {
         synchronized (signal) {
           if (!woken) {
-            signal.wait(interval.toMillis());
+            signal.wait(waitMs);
           }
           woken = false;
         }
+        waitMs = interval.toMillis();
         if (!closed) {
           task.run();
         }

@@ -211,6 +211,7 @@ public final class EpochMigration {
           (position, entry) ->
               engine.apply(
                   position.term(), position.index(), witness ? entry.withoutData() : entry));
+      groupDirectory.markDiscarded(engine.revision());
       try (StateView state = engine.view()) {
         node.rollbacks()
             .add(former, next, groupDirectory.log(), state, split)

@@ -23,6 +23,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.ExpiryProposer;
+import io.quorate.server.request.write.KeyExpiryProposer;
 import io.quorate.server.request.write.NoOpProposer;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.shipping.LogShipper;
@@ -140,6 +141,7 @@ public final class Group implements AutoCloseable {
           new WitnessLeadershipTransfer(replicator, core.memberCache::isWitness, leadership));
     }
     resources.add(new ExpiryProposer(replicator, core.state, proposer, proposer::clusterTimeMs));
+    resources.add(new KeyExpiryProposer(replicator, core.state, proposer));
     resources.add(new NoOpProposer(replicator, proposer));
     checks.start();
     Command.Configure settings = SettingsPublisher.of(core.config);

@@ -57,6 +57,13 @@ final class GroupCoreComponents {
 
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
 
+  /**
+   * How far a new epoch starts above the highest revision that the leader knows. If the leader's
+   * clock is behind, this still covers as many lost writes that the leader has never seen. It
+   * equals 10 ms of wall-clock time, so that frequent promotions do not outrun the clock.
+   */
+  private static final long REVISION_MARGIN = 10_000_000;
+
   final NodeContext node;
   final NodeConfig config;
   final GroupDirectory directory;
@@ -191,7 +198,8 @@ final class GroupCoreComponents {
     return thread;
   }
 
-  private Proposer newProposer() {
+  private Proposer newProposer() throws IOException {
+    long discardedRevision = directory.discardedRevision();
     return new Proposer(
         replicator,
         new Proposer.Bounds(
@@ -211,7 +219,15 @@ final class GroupCoreComponents {
             (session, timeMs) ->
                 state
                     .query(engine -> engine.sessionCapacity(session, timeMs))
-                    .orElse(SessionCapacity.NONE)));
+                    .orElse(SessionCapacity.NONE)),
+        term ->
+            state
+                .query(
+                    engine ->
+                        engine.needsRevisionJump(term)
+                            ? Math.max(engine.revision(), discardedRevision) + REVISION_MARGIN
+                            : 0)
+                .orElse(0L));
   }
 
   private Engine openState() {

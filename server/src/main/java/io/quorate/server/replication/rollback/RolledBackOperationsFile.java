@@ -179,6 +179,9 @@ final class RolledBackOperationsFile implements AutoCloseable {
         json.put("operation", "put");
         put(json, "key", put.key());
         put(json, "value", put.value());
+        if (put.ttlMs() != 0) {
+ json.put("ttl_ms", put.ttlMs());
+ }
       }
       case KvOperation.Delete delete -> {
         json.put("operation", "delete");

@@ -33,6 +33,7 @@ final class ResponseHeaderBuilder {
         .setReadIndex(Math.max(0, condition.index()))
         .setMethod(condition.method())
         .setStalenessMs(stalenessMs)
+        .setRevision(view.revision())
         .setToken(
             ConsistencyToken.newBuilder()
                 .setGroup(groupBytes())

@@ -37,6 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -77,7 +78,7 @@ public final class Proposer implements AutoCloseable {
    * The placeholder result of a put that is acknowledged before it is applied. It cannot be
    * mistaken for a real result, because versions start at 1.
    */
-  private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
+  private static final Result TENTATIVE = new Result.PutDone(0, 0, 0, null);
 
   /**
    * The outcome of a proposed command: the term and index of its log entry, and the result that the
@@ -110,6 +111,7 @@ public final class Proposer implements AutoCloseable {
   private final LongSupplier wallMs;
   private final LongSupplier nanoTime;
   private final LongSupplier lastLoggedMs;
+  private final LongUnaryOperator revisionBase;
   private final EntryListener listener;
   private final EarlyAckPolicy earlyAckPolicy;
   private final LinkedBlockingQueue<Item> queue;
@@ -296,7 +298,8 @@ public final class Proposer implements AutoCloseable {
         System::nanoTime,
         listener,
         ticker,
-        EarlyAckPolicy.none());
+        EarlyAckPolicy.none(),
+        _ -> 0);
   }
 
   /**
@@ -304,6 +307,7 @@ public final class Proposer implements AutoCloseable {
    *
    * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
    * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
+   * @param revisionBase returns the {@link Entry#revisionBase} for an entry of the given Raft term
    */
   public Proposer(
       Consensus consensus,
@@ -314,7 +318,9 @@ public final class Proposer implements AutoCloseable {
       LongSupplier nanoTime,
       EntryListener listener,
       Ticker ticker,
-      EarlyAckPolicy earlyAckPolicy) {
+      EarlyAckPolicy earlyAckPolicy,
+      LongUnaryOperator revisionBase) {
+    this.revisionBase = revisionBase;
     this.earlyAckPolicy = earlyAckPolicy;
     this.nanoTime = nanoTime;
     this.listener = listener;
@@ -592,7 +598,8 @@ public final class Proposer implements AutoCloseable {
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
         batch.items.stream().map(item -> item.proposed.forEntryVersion(batch.version)).toList(),
-        acknowledgesEarly && batch.version >= Entry.BOUNDED_WORK);
+        acknowledgesEarly && batch.version >= Entry.BOUNDED_WORK,
+        batch.version >= Entry.REVISIONS ? revisionBase.applyAsLong(leadership.term()) : 0);
   }
 
   private void failExpired() {

@@ -39,7 +39,7 @@ public final class WriteReplyBuilder {
 
   WriteReply of(Proposer.ProposalResult proposal, Concern concern, List<String> holders) {
     return shared(proposal, concern, holders).toBuilder()
-        .setResult(ResultCodec.encode(proposal.applied().result()))
+        .setResult(ResultCodec.encode(proposal.applied()))
         .setDuplicate(proposal.applied().duplicate())
         .setTentative(proposal.isTentative())
         .build();

@@ -2,6 +2,7 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
+import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
@@ -186,9 +187,12 @@ public final class WriteService implements WriteApi {
   /**
    * Returns whether the command depends on the members' Quorate versions. Such a command is not
    * proposed until the leader knows which log entry format every member supports.
+   * A write without a session waits too, because it would otherwise get no revision in a new
+   * cluster. For other writes, the command that opened the session has already waited.
    */
   private static boolean dependsOnVersion(ProposedCommand proposed) {
     return proposed.command() instanceof SessionOperation.Open
+        || (proposed.sessionId() == 0 && proposed.command() instanceof KvOperation)
         || proposed.minEntryVersion() > 1
         || !proposed.requester().isNone();
   }

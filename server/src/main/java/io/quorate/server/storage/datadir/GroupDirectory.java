@@ -15,6 +15,8 @@ import java.util.Optional;
  * Raft group.
  */
 public record GroupDirectory(Path root) {
+  private static final String DISCARDED_REVISION = "discarded-revision";
+
   /** Returns the directory of the Raft log and vote. Ratis prescribes its name. */
   public Path log() {
     return root.resolve("current");
@@ -43,6 +45,24 @@ public record GroupDirectory(Path root) {
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
         installedCheckpoint(), Long.toString(index).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Returns the highest revision that a rollback or a restore has discarded here, or 0. */
+  public long discardedRevision() throws IOException {
+    Path file = root.resolve(DISCARDED_REVISION);
+    try {
+      return Files.exists(file) ? Long.parseLong(Files.readString(file).strip()) : 0;
+    } catch (NumberFormatException e) {
+      throw new IOException(file + " is damaged: it must contain a revision", e);
+    }
+  }
+
+  /** Records the revision of a state that is about to be discarded, so that it is not reused. */
+  public void markDiscarded(long revision) throws IOException {
+    if (revision > discardedRevision()) {
+      DurableFiles.replace(
+          root.resolve(DISCARDED_REVISION), Long.toString(revision).getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   /**

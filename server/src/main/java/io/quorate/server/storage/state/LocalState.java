@@ -184,11 +184,11 @@ public final class LocalState implements StateAccess {
   }
 
   /**
-   * Sets the callback that runs on the apply thread when the engine is opened and after each entry,
+   * Adds a callback that runs on the apply thread when the engine is opened and after each entry,
    * before the new position is visible to callers that wait for it.
    */
-  public void observeWith(Consumer<Engine> callback) {
-    observer = callback;
+  public synchronized void observeWith(Consumer<Engine> callback) {
+    observer = observer.andThen(callback);
   }
 
   public void applied(TermIndex position) {

@@ -76,7 +76,8 @@ class ProposerTest {
           nanoTime::get,
           (commands, bytes) -> {},
           ticker,
-          EarlyAckPolicy.none());
+          EarlyAckPolicy.none(),
+          _ -> 0);
 
   @BeforeEach
   void commitImmediately() {

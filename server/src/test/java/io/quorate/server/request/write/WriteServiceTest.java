@@ -117,6 +117,7 @@ class WriteServiceTest {
 
   @Test
   void anInvalidWriteDoesNotFailItsBatch() {
+    memberVersionsKnown.complete(null);
     WriteRequest put =
         write(
             Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("key"))));

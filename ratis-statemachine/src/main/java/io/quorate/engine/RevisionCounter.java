@@ -1,0 +1,109 @@
+package io.quorate.engine;
+
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.Bytes;
+import io.quorate.command.Entry;
+import io.quorate.store.Batch;
+import io.quorate.store.BigEndianLongs;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.Keyspace;
+import io.quorate.store.StateReader;
+import java.nio.ByteBuffer;
+
+/**
+ * Assigns a revision to each operation that changes a key, a document or a collection.
+ *
+ * <p>The counter starts at the index of the first entry of version {@link Entry#REVISIONS}, so that
+ * it exceeds the revisions that older records derive from their log indexes. From then on it runs
+ * for entries of every version, which is safe because all members have applied that first entry.
+ *
+ * <p>A promotion or a restore may discard writes whose revisions clients have seen. The counter
+ * therefore jumps in each new epoch, to the wall-clock time in nanoseconds or to the entry's {@link
+ * Entry#revisionBase}, whichever is higher. A history that makes less than one write per nanosecond
+ * cannot have reached that number, provided that the clock has advanced since its own jump.
+ *
+ * <p>If a batch fails to be written, replace this instance. Used only by the apply thread.
+ */
+final class RevisionCounter {
+  private static final long REVISIONS_PER_MS = 1_000_000;
+
+  /** The latest time used for a jump, so that a wrong clock cannot make the counter overflow. */
+  private static final long MAX_WALL_MS = 8_000_000_000_000L;
+
+  /** The epoch of a state that was restored, which differs from every real epoch. */
+  private static final long RESTORED = 0;
+
+  /** The last revision, or 0 if the log has no revisions yet. */
+  private long last;
+
+  private long epoch;
+  private boolean dirty;
+
+  RevisionCounter(StateReader state) {
+    Bytes stored = state.get(ColumnFamily.META, Keyspace.REVISION_KEY);
+    if (stored == null) {
+      epoch = state.get(ColumnFamily.META, Keyspace.ORIGIN_KEY) == null ? 1 : RESTORED;
+    } else {
+      last = BigEndianLongs.get(stored.array(), 0);
+      epoch = BigEndianLongs.get(stored.array(), 8);
+    }
+  }
+
+  long last() {
+    return last;
+  }
+
+  /** Returns the last epoch whose jump has been made, or that needed none. */
+  long epoch() {
+    return epoch;
+  }
+
+  void beginEntry(Entry entry, Batch batch) {
+    if (last == 0 && entry.version() < Entry.REVISIONS) {
+      return;
+    }
+    raise(Math.max(last == 0 ? batch.index() : 0, entry.revisionBase()));
+    long current = TermHistory.epochOf(batch.term());
+    // The entry that starts an epoch has an old version, no time and no writes.
+    if (current != epoch && (entry.version() >= Entry.REVISIONS || entry.wallMs() != 0)) {
+      raise(Math.clamp(entry.wallMs(), 0, MAX_WALL_MS) * REVISIONS_PER_MS);
+      epoch = current;
+      dirty = true;
+    }
+    batch.setRevision(last + 1);
+  }
+
+  private void raise(long revision) {
+    if (revision > last) {
+      last = revision;
+      dirty = true;
+    }
+  }
+
+  /** Assigns {@link Batch#revision} to the current operation, and returns it. */
+  long take(Batch batch) {
+    long revision = batch.revision();
+    if (revision != 0) {
+      raise(revision);
+      batch.setRevision(revision + 1);
+    }
+    return revision;
+  }
+
+  void endEntry(Batch batch) {
+    if (dirty) {
+      batch.put(
+          ColumnFamily.META,
+          Keyspace.REVISION_KEY,
+          Bytes.wrap(ByteBuffer.allocate(16).putLong(last).putLong(epoch).array()));
+      dirty = false;
+    }
+  }
+
+  /** Makes the counter jump at the next entry, whatever its epoch is. */
+  void markRestored(Batch batch) {
+    epoch = RESTORED;
+    dirty = true;
+    endEntry(batch);
+  }
+}

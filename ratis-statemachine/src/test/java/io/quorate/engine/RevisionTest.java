@@ -1,0 +1,241 @@
+package io.quorate.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.change.ChangeRecord;
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.Compare;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.KeyValue;
+import io.quorate.command.KvOperation;
+import io.quorate.command.LeaseOperation;
+import io.quorate.command.OperationCodec;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.Result;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.GetDocuments;
+import io.quorate.store.Checkpoint;
+import io.quorate.store.StateDirectory;
+import io.quorate.store.StoreOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests revisions and the time to live of keys. {@link ModelTest} covers their combinations. */
+class RevisionTest extends EngineFixture {
+  private static final Bytes KEY = Bytes.utf8("key");
+  private static final KvOperation.Put PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
+  private static final Command CREATE =
+      new DocumentOperation.CreateCollection(Collection.newBuilder().setName("c").build());
+  private static final long WALL_MS = 1_800_000_000_000L;
+  private static final long EPOCH_2 = TermHistory.TERMS_PER_EPOCH;
+
+  private static List<ProposedCommand> proposed(Command... commands) {
+    return Stream.of(commands).map(ProposedCommand::of).toList();
+  }
+
+  private List<Long> revisions(long term, Entry entry) {
+    return driver.engine.apply(term, ++driver.index, entry).stream().map(AppliedCommand::revision).toList();
+  }
+
+  private List<Long> revisions(Command... commands) {
+    return revisions(1, new Entry(driver.timeMs, WALL_MS, proposed(commands)));
+  }
+
+  private static KvOperation.Put putWithTtl(Bytes key, long ttlMs) {
+    return new KvOperation.Put(key, Bytes.utf8("v"), Precondition.NONE, 0, false, ttlMs);
+  }
+
+  private static DocumentOperation.Put putDocument(Precondition precondition) {
+    return new DocumentOperation.Put("c", List.of(Document.newBuilder().setId("d").build()), precondition);
+  }
+
+  private Optional<KeyValue> get() {
+    try (StateView view = driver.engine.view()) {
+      return view.get(KEY);
+    }
+  }
+
+  private Document document() {
+    try (StateView view = driver.engine.view()) {
+      return view.documents(GetDocuments.newBuilder().setCollection("c").addIds("d").build()).getDocuments(0);
+    }
+  }
+
+  private List<Change> changes() {
+    try (StateView view = driver.engine.view()) {
+      assertTrue(view.scrub().isClean(), () -> "digest: " + view.scrub());
+      return view.changes(1, 10_000).stream().map(ChangeRecord::change).toList();
+    }
+  }
+
+  @Test
+  void eachOperationThatChangesDataTakesTheNextRevision() {
+    var delete = new KvOperation.Delete(KEY);
+    var both = new KvOperation.Transaction(List.of(), List.of(PUT, putDocument(Precondition.NONE)), List.of());
+    assertEquals(
+        List.of(2L, 3L, 0L, 0L, 0L, 4L, 5L),
+        revisions(PUT, delete, delete, new LeaseOperation.Grant(1, 1_000), both, CREATE, both));
+    assertEquals(5, driver.engine.revision());
+    assertEquals(5, get().orElseThrow().createRevision());
+    assertEquals(5, document().getRevision());
+    assertEquals(
+        List.of(2L, 3L, 4L, 5L, 5L),
+        changes().stream().map(Change::getRevision).filter(revision -> revision != 0).toList());
+  }
+
+  @Test
+  void documentsAreComparedByRevision() {
+    revisions(1, new Entry(Entry.REVISIONS - 1, 1, 1, proposed(CREATE, putDocument(Precondition.NONE))));
+    assertEquals(1, document().getRevision());
+    var swap = putDocument(Precondition.revision(1));
+    assertEquals(List.of(3L, 0L), revisions(swap, swap));
+    assertEquals(1, document().getCreateRevision());
+    var compare = new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 3, null);
+    var guarded = new KvOperation.Transaction(List.of(compare), List.of(putDocument(Precondition.NONE)), List.of());
+    assertEquals(List.of(4L, 0L), revisions(guarded, guarded));
+    assertEquals(4, ((Result.Rejected) driver.run(swap)).currentRevision());
+  }
+
+  @Test
+  void jumpsOnceInEachEpochWhateverTheEntryVersion() {
+    revisions(PUT);
+    revisions(EPOCH_2, new Entry(Entry.REPLICA_SETS, 0, 0, proposed(new Command.Noop())));
+    assertTrue(driver.engine.needsRevisionJump(EPOCH_2));
+    long base = WALL_MS * 1_000_000;
+    assertEquals(List.of(base + 1), revisions(EPOCH_2, new Entry(1, 1, WALL_MS, proposed(PUT))));
+    assertFalse(driver.engine.needsRevisionJump(EPOCH_2 + 1));
+    driver.engine.flush();
+    driver.close();
+    driver = new Driver(directory);
+    assertEquals(List.of(base + 2), revisions(EPOCH_2 + 1, new Entry(1, WALL_MS + 9, proposed(PUT))));
+  }
+
+  @Test
+  void aWrongClockNeitherLowersNorOverflowsTheRevision() {
+    var behind = new Entry(Entry.VERSION, 1, 1, proposed(PUT), false, 5_000_000);
+    assertEquals(List.of(5_000_001L), revisions(EPOCH_2, behind));
+    assertEquals(List.of(5_000_002L), revisions(2 * EPOCH_2, new Entry(1, 1, proposed(PUT))));
+    assertEquals(
+        List.of(8_000_000_000_000_000_001L),
+        revisions(3 * EPOCH_2, new Entry(1, Long.MAX_VALUE, proposed(PUT))));
+  }
+
+  @Test
+  void jumpsInARestoredClusterAndKeepsTimesToLive(@TempDir Path copies) {
+    revisions(putWithTtl(KEY, 10));
+    Checkpoint backup = driver.engine.checkpoint(copies.resolve("backup"));
+    Checkpoint initial = ClusterStateReset.begin(backup.directory(), copies.resolve("initial"), Bytes.utf8("{}"));
+    new StateDirectory(copies.resolve("state")).install(initial);
+    try (Engine engine = Engine.open(copies.resolve("state"), StoreOptions.SMALL)) {
+      var expire = new Entry(driver.timeMs + 10, WALL_MS, proposed(new Command.ExpireKeys(1)));
+      assertEquals(WALL_MS * 1_000_000 + 1, engine.apply(1, 2, expire).getFirst().revision());
+    }
+  }
+
+  @Test
+  void oldEntryVersionsRejectTheNewFields() {
+    var revision = Precondition.revision(1);
+    var compare = new Compare(KEY, Compare.Target.CREATE_REVISION, Compare.Relation.EQUAL, 1, null);
+    for (Command command :
+        List.of(
+            putWithTtl(KEY, 1),
+            new KvOperation.Put(KEY, Bytes.EMPTY, revision, 0, false),
+            new KvOperation.Delete(KEY, revision, false),
+            new KvOperation.Transaction(List.of(compare), List.of(), List.of()),
+            new KvOperation.Transaction(List.of(), List.of(), List.of(putWithTtl(KEY, 1))),
+            putDocument(revision),
+            new DocumentOperation.Delete("c", List.of("d"), revision, Fields.getDefaultInstance()),
+            new Command.ExpireKeys(1))) {
+      assertThrows(
+          InvalidCommandException.class,
+          () -> new Entry(Entry.REVISIONS - 1, 1, 1, proposed(command)),
+          command::toString);
+    }
+  }
+
+  @Test
+  void rejectsAnInvalidTimeToLive() {
+    for (long ttlMs : List.of(0L, -1L, Long.MAX_VALUE)) {
+      var wire = OperationCodec.encode(PUT).toBuilder();
+      wire.getPutBuilder().setTtlMs(ttlMs);
+      assertThrows(InvalidCommandException.class, () -> OperationCodec.decode(wire.build()));
+    }
+    assertThrows(
+        InvalidCommandException.class,
+        () -> new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.NONE, 7, false, 1));
+  }
+
+  @Test
+  void aKeyExpiresAtItsTimeAndNotEarlier() {
+    var expire = new Command.ExpireKeys(10);
+    revisions(putWithTtl(KEY, 5), putWithTtl(KEY, 100));
+    driver.timeMs += 99;
+    assertEquals(List.of(0L), revisions(expire));
+    assertEquals(1, get().orElseThrow().ttlMs());
+    assertEquals(driver.timeMs + 1, driver.engine.nextKeyExpiryMs());
+    driver.timeMs++;
+    assertEquals(List.of(4L), revisions(expire));
+    assertTrue(get().isEmpty());
+    assertTrue(changes().getLast().getExpired());
+    assertEquals(Long.MAX_VALUE, driver.engine.nextKeyExpiryMs());
+  }
+
+  @Test
+  void aWriteExpiresItsKeyFirst() {
+    revisions(putWithTtl(KEY, 5));
+    driver.timeMs += 5;
+    assertEquals(List.of(4L), revisions(new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false)));
+    assertEquals(new KeyValue(KEY, Bytes.EMPTY, 1, 2, 2, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
+    Change expiry = changes().get(1);
+    assertTrue(expiry.getExpired() && expiry.getLast());
+    assertEquals(3, expiry.getRevision());
+  }
+
+  @Test
+  void expiryContinuesAfterTheWorkLimit() {
+    var value = Bytes.wrap(new byte[1 << 20]);
+    for (int i = 0; i < 40; i++) {
+      revisions(new KvOperation.Put(Bytes.utf8("k" + i), value, Precondition.NONE, 0, false, 1));
+    }
+    driver.run(new Command.ExpireKeys(1000));
+    assertEquals(driver.timeMs, driver.engine.nextKeyExpiryMs());
+    driver.run(new Command.ExpireKeys(1000));
+    try (StateView view = driver.engine.view()) {
+      assertEquals(List.of(), view.scan(Bytes.EMPTY, Bytes.EMPTY, 1, 1, true).records());
+    }
+  }
+
+  @Test
+  void onlyTheKeysOfAnExpiredLeaseAreMarkedAsExpired() {
+    driver.run(new LeaseOperation.Grant(1, 1_000));
+    driver.run(new LeaseOperation.Grant(2, 1_000));
+    driver.run(Driver.put("expires", 1));
+    for (int i = 0; i < 1_001; i++) {
+      driver.run(Driver.put("revoked" + i, 2));
+      driver.timeMs--;
+    }
+    driver.run(new LeaseOperation.Revoke(2));
+    driver.timeMs += 1_000;
+    driver.run(new Command.ExpireLeases(1000));
+    assertEquals(1_002, changes().stream().filter(Change::hasDelete).count());
+    assertEquals(
+        List.of("expires"),
+        changes().stream().filter(Change::getExpired).map(change -> change.getDelete().getKey().toStringUtf8()).toList());
+  }
+}
