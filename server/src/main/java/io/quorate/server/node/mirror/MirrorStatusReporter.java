@@ -239,6 +239,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     descendants.topology().forEach(node -> mirrors.put(node.getId(), node));
     mirrors.put(nodeId, MirrorReports.toTopologyNode(mirror()));
     return upstream.toBuilder()
+        .setSupportsRevisions(true)
         .setSelf(nodeId)
         .setEpoch(TermHistory.epochOf(state.applied().term()))
         .clearMirrors()

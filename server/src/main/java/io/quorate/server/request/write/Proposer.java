@@ -387,6 +387,11 @@ public final class Proposer implements AutoCloseable {
     return clock.now();
   }
 
+  /** Returns the newest log entry version that all members are known to support. */
+  int entryVersion() {
+    return entryVersion.getAsInt();
+  }
+
   public int queued() {
     return queue.size() + deferred.size();
   }

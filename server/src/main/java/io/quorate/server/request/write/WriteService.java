@@ -2,6 +2,7 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
+import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
@@ -109,7 +110,9 @@ public final class WriteService implements WriteApi {
   public List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
     if (!consensus.leadership().isLeader()) {
-      return forwarder.writeAll(writes, call, replyExecutor);
+      return proposer.entryVersion() >= Entry.REVISIONS
+          ? forwarder.writeAll(writes, call, replyExecutor)
+          : writes.stream().map(write -> forwardDuringUpgrade(write, call, replyExecutor)).toList();
     }
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(writes.size());
     List<Proposer.Item> batch = new ArrayList<>(writes.size());
@@ -155,6 +158,20 @@ public final class WriteService implements WriteApi {
     }
     proposer.propose(batch);
     return replies;
+  }
+
+  /** Forwards a write unless it has fields that a leader with an older release would ignore. */
+  private CompletableFuture<WriteReply> forwardDuringUpgrade(WriteRequest write, RequestContext call, Executor replyExecutor) {
+    try {
+      if (validator.decode(write).minEntryVersion() >= Entry.REVISIONS) {
+        throw RequestException.notLeader(
+            consensus.leaderAddress(),
+            "this operation requires a version of Quorate that the leader is not known to run; send it to the leader, or upgrade the remaining members");
+      }
+    } catch (RequestException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return forwarder.writeAll(List.of(write), call, replyExecutor).getFirst();
   }
 
   /**

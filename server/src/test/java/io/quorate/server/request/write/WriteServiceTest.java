@@ -180,6 +180,23 @@ class WriteServiceTest {
   }
 
   @Test
+  void aTimeToLiveIsNeitherLoggedNorForwardedDuringAnUpgrade() {
+    entryVersion = Entry.REVISIONS - 1;
+    memberVersionsKnown.complete(null);
+    WriteRequest put =
+        write(Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k")).setTtlMs(5)));
+    assertEquals(ErrorCode.UNAVAILABLE, errorOf(put));
+    group.becomeFollower("b", 3);
+    assertEquals(ErrorCode.NOT_LEADER, errorOf(put));
+    assertEquals(List.of(), logged);
+  }
+
+  private ErrorCode errorOf(WriteRequest request) {
+    var failure = assertThrows(CompletionException.class, write(request)::join);
+    return assertInstanceOf(RequestException.class, failure.getCause()).error().getCode();
+  }
+
+  @Test
   void assignsRandomSessionIds() {
     memberVersionsKnown.complete(null);
     write(OPEN).join();
