@@ -159,6 +159,17 @@ public interface AsyncDocumentCollection {
   CompletableFuture<WriteDocumentsResult> replace(Document document, long version);
 
   /**
+   * Replaces a document if it has the given revision. This is the asynchronous form of {@link
+   * DocumentCollection#replaceIfRevision}.
+   *
+   * @param document the document to write
+   * @param revision the expected {@link Document#revision}, at least 1
+   * @return a future that completes with the document's new version and revision, and the
+   *     acknowledgment of the write
+   */
+  CompletableFuture<WriteDocumentsResult> replaceIfRevision(Document document, long revision);
+
+  /**
    * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
    * This is the asynchronous form of {@link DocumentCollection#updateMetadata(String, Map, List)}.
    *

@@ -5,11 +5,11 @@ import java.util.function.LongFunction;
 /**
  * Specifies a condition on one key or document in a {@link Transaction}. Immutable.
  *
- * <p>An absent key has no value, and its version, create index, modify index and lease ID are 0.
+ * <p>An absent key has no value, and its version, revisions, log indexes and lease ID are 0.
  * Documents have neither a lease nor a value.
  *
  * <pre>{@code
- * Transaction.when(Compare.version("stock").equalTo(3), Compare.absent("order/17"))
+ * Transaction.when(Compare.revision("stock").equalTo(41), Compare.absent("order/17"))
  * }</pre>
  *
  * @param collection the collection of the document, or an empty string for a condition on a key
@@ -43,6 +43,20 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
 
   /** Selects the attribute to compare, and holds the value to compare it with. Immutable. */
   public sealed interface Operand {
+    /**
+     * Compares the revision of the last write.
+     *
+     * @param revision the revision to compare with; an absent key has revision 0
+     */
+    record Revision(long revision) implements Operand {}
+
+    /**
+     * Compares the revision of the write that created the key or document.
+     *
+     * @param revision the revision to compare with; an absent key has create revision 0
+     */
+    record CreateRevision(long revision) implements Operand {}
+
     /**
      * Compares the version.
      *
@@ -84,6 +98,68 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * @param exists true for present, false for absent
      */
     record Exists(boolean exists) implements Operand {}
+  }
+
+  /**
+   * Starts a condition on the revision of the last write to a string key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
+  public static OfNumber revision(String key) {
+    return revision(Bytes.utf8(key));
+  }
+
+  /**
+   * Starts a condition on the revision of the last write to a key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
+  public static OfNumber revision(Bytes key) {
+    return new OfNumber(key, Operand.Revision::new);
+  }
+
+  /**
+   * Starts a condition on the revision of the last write to a document.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return a builder that completes the condition
+   */
+  public static OfNumber revision(String collection, String id) {
+    return new OfNumber(collection, Bytes.utf8(id), Operand.Revision::new);
+  }
+
+  /**
+   * Starts a condition on the revision of the write that created a string key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
+  public static OfNumber createRevision(String key) {
+    return createRevision(Bytes.utf8(key));
+  }
+
+  /**
+   * Starts a condition on the revision of the write that created a key.
+   *
+   * @param key the key
+   * @return a builder that completes the condition
+   */
+  public static OfNumber createRevision(Bytes key) {
+    return new OfNumber(key, Operand.CreateRevision::new);
+  }
+
+  /**
+   * Starts a condition on the revision of the write that created a document.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @return a builder that completes the condition
+   */
+  public static OfNumber createRevision(String collection, String id) {
+    return new OfNumber(collection, Bytes.utf8(id), Operand.CreateRevision::new);
   }
 
   /**
@@ -270,7 +346,7 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
     return new Compare(key, Relation.EQUAL, new Operand.Exists(false));
   }
 
-  /** Completes a condition on a version, a log index or a lease ID. Immutable. */
+  /** Completes a condition on a revision, a version, a log index or a lease ID. Immutable. */
   public static final class OfNumber {
     private final String collection;
     private final Bytes key;

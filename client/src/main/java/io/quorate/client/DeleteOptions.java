@@ -16,13 +16,26 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
 
   /**
    * Returns a copy that deletes only if the key has not changed since it was read. Unlike {@link
-   * #ifVersion}, this also detects a key that was deleted and created again.
+   * #ifVersion}, this also detects a key that was deleted and created again, or restored from a backup.
    *
    * @param current the key's record, as returned by an earlier read
    * @return the new options
    */
   public DeleteOptions ifUnchanged(KeyValue current) {
-    return ifVersion(current.version()).ifCreateIndex(current.createIndex());
+    return new DeleteOptions(precondition.unchanged(current), returnPrevious);
+  }
+
+  /**
+   * Returns a copy that deletes only if the key has the given revision. This is the recommended form
+   * of compare-and-set, because a revision is not reused when a key is deleted and created again,
+   * or when the cluster is restored from a backup.
+   *
+   * @param revision the expected {@link KeyValue#revision}, at least 1
+   * @return the new options
+   * @throws IllegalArgumentException if the revision is less than 1
+   */
+  public DeleteOptions ifRevision(long revision) {
+    return new DeleteOptions(precondition.withRevision(revision), returnPrevious);
   }
 
   /**
@@ -37,7 +50,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
       throw new IllegalArgumentException("version must be at least 1; found " + version);
     }
     return new DeleteOptions(
-        new Precondition(false, version, precondition.createIndex()), returnPrevious);
+        new Precondition(false, version, precondition.createIndex(), precondition.revision()), returnPrevious);
   }
 
   /**
@@ -50,7 +63,7 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    */
   public DeleteOptions ifCreateIndex(long index) {
     return new DeleteOptions(
-        new Precondition(false, precondition.version(), index), returnPrevious);
+        new Precondition(false, precondition.version(), index, precondition.revision()), returnPrevious);
   }
 
   /** {@return a copy that requests the deleted record in the result} */

@@ -9,4 +9,10 @@ import java.util.Optional;
  * @param previous the deleted record, if it was requested and the key existed
  * @param write the acknowledgment of the write
  */
-public record DeleteResult(boolean deleted, Optional<KeyValue> previous, WriteInfo write) {}
+public record DeleteResult(boolean deleted, Optional<KeyValue> previous, WriteInfo write) {
+
+  /** {@return the revision of the delete, or 0 if the key did not exist} */
+  public long revision() {
+    return write.revision();
+  }
+}

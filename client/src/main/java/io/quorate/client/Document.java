@@ -37,6 +37,8 @@ public final class Document {
   private final long version;
   private final long createIndex;
   private final long modifyIndex;
+  private final long revision;
+  private final long createRevision;
   private final boolean vectorOmitted;
   private final boolean metadataOmitted;
 
@@ -47,6 +49,8 @@ public final class Document {
       long version,
       long createIndex,
       long modifyIndex,
+      long revision,
+      long createRevision,
       boolean vectorOmitted,
       boolean metadataOmitted) {
     this.id = id;
@@ -55,6 +59,8 @@ public final class Document {
     this.version = version;
     this.createIndex = createIndex;
     this.modifyIndex = modifyIndex;
+    this.revision = revision;
+    this.createRevision = createRevision;
     this.vectorOmitted = vectorOmitted;
     this.metadataOmitted = metadataOmitted;
   }
@@ -106,7 +112,19 @@ public final class Document {
       long modifyIndex) {
     var fields = MetadataValues.metadata(metadata);
     return new Document(
-        id, fields, vector.clone(), version, createIndex, modifyIndex, false, false);
+        id, fields, vector.clone(), version, createIndex, modifyIndex, 0, 0, false, false);
+  }
+
+  /**
+   * Returns a copy with the revisions that a read would return. Intended for the client library and
+   * for test doubles.
+   *
+   * @param last the revision of the last write
+   * @param created the revision of the write that created the document
+   * @return the new document
+   */
+  public Document withRevisions(long last, long created) {
+    return new Document(id, metadata, vector, version, createIndex, modifyIndex, last, created, vectorOmitted, metadataOmitted);
   }
 
   /**
@@ -116,7 +134,7 @@ public final class Document {
    */
   public Document withVectorOmitted() {
     return new Document(
-        id, metadata, vector, version, createIndex, modifyIndex, true, metadataOmitted);
+        id, metadata, vector, version, createIndex, modifyIndex, revision, createRevision, true, metadataOmitted);
   }
 
   /**
@@ -126,7 +144,7 @@ public final class Document {
    */
   public Document withMetadataOmitted() {
     return new Document(
-        id, metadata, vector, version, createIndex, modifyIndex, vectorOmitted, true);
+        id, metadata, vector, version, createIndex, modifyIndex, revision, createRevision, vectorOmitted, true);
   }
 
   /**
@@ -141,7 +159,7 @@ public final class Document {
     var fields = new TreeMap<String, @Nullable Object>(metadata);
     fields.putAll(MetadataValues.metadata(Collections.singletonMap(field, value)));
     return new Document(
-        id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, vectorOmitted, metadataOmitted);
+        id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, 0, 0, vectorOmitted, metadataOmitted);
   }
 
   /**
@@ -151,7 +169,7 @@ public final class Document {
    * @return the new document
    */
   public Document withVector(float... components) {
-    return new Document(id, metadata, components.clone(), 0, 0, 0, false, metadataOmitted);
+    return new Document(id, metadata, components.clone(), 0, 0, 0, 0, 0, false, metadataOmitted);
   }
 
   /** {@return whether the stored document has a vector that the read did not request} */
@@ -216,7 +234,23 @@ public final class Document {
     return modifyIndex;
   }
 
-  /** Compares all properties, including the version and the log indexes. */
+  /**
+   * {@return the revision of the last write} The revision is 0 if this document was not read from
+   * the cluster.
+   */
+  public long revision() {
+    return revision;
+  }
+
+  /**
+   * {@return the revision of the write that created the document} The revision is 0 if this
+   * document was not read from the cluster.
+   */
+  public long createRevision() {
+    return createRevision;
+  }
+
+  /** Compares all properties, including the version, the revisions and the log indexes. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Document document
@@ -225,6 +259,8 @@ public final class Document {
         && Arrays.equals(vector, document.vector)
         && vectorOmitted == document.vectorOmitted
         && metadataOmitted == document.metadataOmitted
+        && revision == document.revision
+        && createRevision == document.createRevision
         && version == document.version
         && createIndex == document.createIndex
         && modifyIndex == document.modifyIndex;

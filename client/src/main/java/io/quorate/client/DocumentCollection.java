@@ -228,6 +228,21 @@ public interface DocumentCollection {
   WriteDocumentsResult replace(Document document, long version);
 
   /**
+   * Replaces a document if it has the given revision. Unlike a version, a revision is not reused
+   * when the document is deleted and created again, or when the cluster is restored from a backup.
+   *
+   * @param document the document to write
+   * @param revision the expected {@link Document#revision}, at least 1
+   * @return the document's new version and revision, and the acknowledgment of the write
+   * @throws PreconditionFailedException if the document is absent or has another revision
+   * @throws IllegalArgumentException if the revision is less than 1, or the document comes from a
+   *     query or search that omitted its vector or metadata, which this write would erase
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
+  WriteDocumentsResult replaceIfRevision(Document document, long revision);
+
+  /**
    * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
    *
    * <p>Reads the document and writes it back with a version check. If another write changes the

@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -11,6 +13,11 @@ import java.util.OptionalLong;
  * @param createIndex the index of the log entry that created the key
  * @param modifyIndex the index of the log entry that last modified the key
  * @param leaseId the ID of the lease that the key is attached to, if any
+ * @param revision the revision of the last write. Revisions increase across the whole cluster and
+ *     are not reused, even after a restore. It is 0 if the server is older than 0.2.0.
+ * @param createRevision the revision of the write that created the key
+ * @param ttl the remaining time to live, if the key has one. It is measured from the last log entry
+ *     that the node had applied, so it is typically up to one second too long.
  */
 public record KeyValue(
     Bytes key,
@@ -18,7 +25,10 @@ public record KeyValue(
     long version,
     long createIndex,
     long modifyIndex,
-    OptionalLong leaseId) {
+    OptionalLong leaseId,
+    long revision,
+    long createRevision,
+    Optional<Duration> ttl) {
 
   /** {@return the key decoded as UTF-8} */
   public String keyString() {

@@ -1,6 +1,8 @@
 package io.quorate.client;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Specifies one operation of a {@link Transaction}. Create operations with the static factory
@@ -14,8 +16,36 @@ public sealed interface Op {
    * @param value the value, at most 1 MiB
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    * @param returnPrevious whether the result includes the replaced record
+   * @param ttl the time after which the key is deleted, if any
    */
-  record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) implements Op {}
+  record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious, Optional<Duration> ttl) implements Op {
+    /**
+     * Validates the time to live.
+     *
+     * @param key the key
+     * @param value the value
+     * @param leaseId the ID of the lease to attach the key to, or 0 for none
+     * @param returnPrevious whether the result includes the replaced record
+     * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
+     * @throws IllegalArgumentException if the time to live is out of range, or is combined with a
+     *     lease
+     */
+    public Put {
+      PutOptions.checkTtl(ttl, leaseId);
+    }
+
+    /**
+     * Creates a put without a time to live.
+     *
+     * @param key the key
+     * @param value the value
+     * @param leaseId the ID of the lease to attach the key to, or 0 for none
+     * @param returnPrevious whether the result includes the replaced record
+     */
+    public Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) {
+      this(key, value, leaseId, returnPrevious, Optional.empty());
+    }
+  }
 
   /**
    * Deletes a key.
@@ -124,6 +154,19 @@ public sealed interface Op {
    */
   static Op put(String key, String value, long leaseId) {
     return new Put(Bytes.utf8(key), Bytes.utf8(value), leaseId, false);
+  }
+
+  /**
+   * Returns an operation that stores a string with a time to live.
+   *
+   * @param key the key, 1 to 4,096 bytes in UTF-8
+   * @param value the value, at most 1 MiB in UTF-8
+   * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
+   * @return the operation
+   * @throws IllegalArgumentException if the time to live is out of range
+   */
+  static Op put(String key, String value, Duration ttl) {
+    return new Put(Bytes.utf8(key), Bytes.utf8(value), 0, false, Optional.of(ttl));
   }
 
   /**

@@ -7,8 +7,9 @@ package io.quorate.client;
  * @param version the version that the key must have; 0 means any
  * @param createIndex the create index that the key must have; 0 means any. This detects a key that
  *     was deleted and created again.
+ * @param revision the revision that the key must have; 0 means any
  */
-public record Precondition(boolean absent, long version, long createIndex) {
+public record Precondition(boolean absent, long version, long createIndex, long revision) {
   /** The precondition that always holds. */
   public static final Precondition NONE = new Precondition(false, 0, 0);
 
@@ -18,17 +19,52 @@ public record Precondition(boolean absent, long version, long createIndex) {
    * @param absent whether the key must not exist
    * @param version the version that the key must have
    * @param createIndex the create index that the key must have
-   * @throws IllegalArgumentException if a number is negative, or if absence is combined with a
-   *     version or a create index
+   * @param revision the revision that the key must have
+   * @throws IllegalArgumentException if a number is negative, or if absence is combined with
+   *     another condition
    */
   public Precondition {
-    if (absent && (version != 0 || createIndex != 0)) {
+    if (absent && (version != 0 || createIndex != 0 || revision != 0)) {
       throw new IllegalArgumentException(
-          "a precondition that requires an absent key cannot also require a version or create"
-              + " index");
+          "a precondition that requires an absent key cannot also require a revision, version or"
+ + " create index");
     }
-    if (version < 0 || createIndex < 0) {
-      throw new IllegalArgumentException("version and create index must not be negative");
+    if (version < 0 || createIndex < 0 || revision < 0) {
+      throw new IllegalArgumentException("revision, version and create index must not be negative");
     }
+  }
+
+  /**
+   * Creates a precondition that accepts any revision.
+   *
+   * @param absent whether the key must not exist
+   * @param version the version that the key must have
+   * @param createIndex the create index that the key must have
+   */
+  public Precondition(boolean absent, long version, long createIndex) {
+    this(absent, version, createIndex, 0);
+  }
+
+  /**
+   * Returns a copy that requires a revision.
+   *
+   * @param required the revision, at least 1
+   * @return the new precondition
+   * @throws IllegalArgumentException if the revision is less than 1, or this precondition requires
+   *     an absent key
+   */
+  public Precondition withRevision(long required) {
+    if (required < 1) {
+      throw new IllegalArgumentException("revision must be at least 1; found " + required);
+    }
+    return new Precondition(absent, version, createIndex, required);
+  }
+
+  /** Also requires the version and create index, which are all that an older server reports. */
+  Precondition unchanged(KeyValue current) {
+    if (current.version() < 1) {
+      throw new IllegalArgumentException("version must be at least 1; found " + current.version());
+    }
+    return new Precondition(absent, current.version(), current.createIndex(), current.revision());
   }
 }

@@ -10,20 +10,30 @@ public final class PreconditionFailedException extends QuorateException {
   /** The key's version when the precondition was evaluated. */
   private final long currentVersion;
 
+  /** The key's revision when the precondition was evaluated. */
+  private final long currentRevision;
+
   /**
-   * Creates an exception with the given details and version.
+   * Creates an exception with the given details, version and revision.
    *
    * @param details the error code, the outcome and the other details of the failure
    * @param currentVersion the key's version when the precondition was evaluated, or 0 if the key
    *     was absent
+   * @param currentRevision the key's revision at that time, or 0 if the key was absent
    */
-  public PreconditionFailedException(ErrorDetails details, long currentVersion) {
+  public PreconditionFailedException(ErrorDetails details, long currentVersion, long currentRevision) {
     super(details);
     this.currentVersion = currentVersion;
+    this.currentRevision = currentRevision;
   }
 
   /** {@return the key's version when the precondition was evaluated, or 0 if the key was absent} */
   public long currentVersion() {
     return currentVersion;
+  }
+
+  /** {@return the key's revision when the precondition was evaluated, or 0 if the key was absent} */
+  public long currentRevision() {
+    return currentRevision;
   }
 }

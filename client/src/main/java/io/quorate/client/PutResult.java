@@ -8,6 +8,8 @@ import java.util.Optional;
  * @param version the key's new version; unavailable if the put is tentative
  * @param createIndex the index of the log entry that created the key; unavailable if the put is
  *     tentative
+ * @param createRevision the revision of the write that created the key; unavailable if the put is
+ *     tentative
  * @param previous the replaced record, if it was requested and the key existed
  * @param write the acknowledgment of the write
  * @param tentative whether the put was acknowledged before it was committed, when only the leader
@@ -17,20 +19,30 @@ import java.util.Optional;
 public record PutResult(
     long version,
     long createIndex,
+    long createRevision,
     Optional<KeyValue> previous,
     WriteInfo write,
     boolean tentative) {
 
   /**
-   * Creates the result of a committed put.
+   * {@return the key's new revision} See {@link WriteInfo#revision}.
    *
-   * @param version the key's new version
-   * @param createIndex the index of the log entry that created the key
-   * @param previous the replaced record, if it was requested and the key existed
-   * @param write the acknowledgment of the write
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged
+   *     before it was committed
    */
-  public PutResult(long version, long createIndex, Optional<KeyValue> previous, WriteInfo write) {
-    this(version, createIndex, previous, write, false);
+  public long revision() {
+    return requireCommitted(write.revision(), "revision");
+  }
+
+  /**
+   * {@return the revision of the write that created the key}
+   *
+   * @throws IllegalStateException if the value is not known yet because the put was acknowledged
+   *     before it was committed
+   */
+  @Override
+  public long createRevision() {
+    return requireCommitted(createRevision, "create revision");
   }
 
   /**
@@ -56,7 +68,7 @@ public record PutResult(
   }
 
   /**
-   * Returns the given version or create index, or throws if it is not known yet because the put was
+   * Returns the given value, or throws if it is not known yet because the put was
    * acknowledged before it was committed. Returning 0 instead would be unsafe, because a
    * precondition interprets 0 as "absent" or "unconditional".
    */

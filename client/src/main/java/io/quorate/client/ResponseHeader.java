@@ -21,6 +21,7 @@ import java.util.OptionalLong;
  * @param staleness a guaranteed upper bound on the age of the data; zero if the data cannot be
  *     stale, and empty if no bound is known
  * @param token the consistency token of the state that was read
+ * @param revision the revision of the state that was read; all later writes have higher revisions
  */
 public record ResponseHeader(
     String node,
@@ -31,4 +32,5 @@ public record ResponseHeader(
     OptionalLong readIndex,
     String method,
     Optional<Duration> staleness,
-    ConsistencyToken token) {}
+    ConsistencyToken token,
+    long revision) {}

@@ -21,4 +21,9 @@ public record TransactionResult(boolean succeeded, List<OpResult> results, Write
   public TransactionResult {
     results = List.copyOf(results);
   }
+
+  /** {@return the revision of all changes of the transaction, or 0 if it changed nothing} */
+  public long revision() {
+    return write.revision();
+  }
 }

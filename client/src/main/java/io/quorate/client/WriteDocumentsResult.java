@@ -25,4 +25,9 @@ public record WriteDocumentsResult(List<Long> versions, WriteInfo write) {
   public OptionalLong version() {
     return versions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(versions.get(0));
   }
+
+  /** {@return the new revision of the documents} */
+  public long revision() {
+    return write.revision();
+  }
 }

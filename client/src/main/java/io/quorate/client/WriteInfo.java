@@ -14,6 +14,8 @@ import java.util.List;
  *     server returned the stored result of that attempt
  * @param operationId the permanent ID of the write
  * @param node the name of the leader that ordered the write
+ * @param revision the revision of the write, which all of its changes share. It is 0 if the write
+ *     changed nothing, if it is tentative, or if some members still run a release without revisions
  */
 public record WriteInfo(
     ConsistencyToken token,
@@ -21,7 +23,8 @@ public record WriteInfo(
     List<String> acknowledgedBy,
     boolean duplicate,
     OperationId operationId,
-    String node) {
+    String node,
+    long revision) {
   /**
    * Creates an acknowledgment, copying the list of nodes.
    *
@@ -32,6 +35,7 @@ public record WriteInfo(
    * @param duplicate whether an earlier attempt of the same call had already been applied
    * @param operationId the permanent ID of the write
    * @param node the name of the leader that ordered the write
+   * @param revision the revision of the write
    */
   public WriteInfo {
     acknowledgedBy = List.copyOf(acknowledgedBy);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -78,11 +79,22 @@ class ValuesTest {
   }
 
   @Test
-  void ifUnchangedRequiresTheVersionAndTheCreateIndex() {
-    var current = new KeyValue(Bytes.utf8("k"), Bytes.EMPTY, 3, 41, 50, OptionalLong.empty());
-    var expected = new Precondition(false, 3, 41);
+  void ifUnchangedRequiresTheRevisionVersionAndCreateIndex() {
+    var current = new KeyValue(Bytes.utf8("k"), Bytes.EMPTY, 3, 41, 50, OptionalLong.empty(), 70, 60, Optional.empty());
+    var expected = new Precondition(false, 3, 41, 70);
     assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());
     assertEquals(expected, DeleteOptions.defaults().ifUnchanged(current).precondition());
+  }
+
+  @Test
+  void rejectsInvalidRevisionsAndTimesToLive() {
+    var put = PutOptions.defaults();
+    assertThrows(IllegalArgumentException.class, () -> put.ifRevision(0));
+    assertThrows(IllegalArgumentException.class, () -> put.ifRevision(1).ifAbsent());
+    assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ZERO));
+    assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
+    assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
+    assertEquals(5, put.ifRevision(5).ifVersion(2).ifCreateIndex(3).precondition().revision());
   }
 
   @Test

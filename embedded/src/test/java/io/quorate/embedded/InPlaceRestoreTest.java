@@ -12,6 +12,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
@@ -122,6 +123,7 @@ class InPlaceRestoreTest {
       restore(client, backup);
       assertThrows(WriteLostException.class, () -> client.kv().put("next", "1"));
       client.kv().withWriteConcern(ALL).put("next", "2");
+      assertThrows(RolledBackException.class, () -> other.kv().get("key"));
       for (var reader : List.of(client, other)) {
         assertEquals("old", reader.kv().get("key").valueString().orElseThrow());
         assertEquals(Optional.empty(), reader.kv().get("later/7").value());

@@ -7,6 +7,7 @@ import io.quorate.chaos.workload.Worker;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.WorkloadContext;
 import io.quorate.client.QuorateException;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.WriteLostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ final class WorkloadRunner {
       succeeded.incrementAndGet();
     } catch (NoEffectException answered) {
       noEffect.incrementAndGet();
-    } catch (WriteLostException lost) {
+    } catch (WriteLostException | RolledBackException lost) {
       // The client reported that a write it had observed was lost. In these scenarios, clients
       // observe only writes that a majority has stored, so such a loss is a bug and fails the
       // test.

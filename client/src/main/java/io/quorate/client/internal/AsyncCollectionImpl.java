@@ -149,6 +149,11 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   }
 
   @Override
+  public CompletableFuture<WriteDocumentsResult> replaceIfRevision(Document document, long revision) {
+    return put(List.of(document), Precondition.NONE.withRevision(revision));
+  }
+
+  @Override
   public CompletableFuture<WriteDocumentsResult> updateMetadata(
       String id, Map<String, ?> set, List<String> remove) {
     return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));

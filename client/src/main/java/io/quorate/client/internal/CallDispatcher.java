@@ -50,6 +50,13 @@ final class CallDispatcher implements Connection.Events {
           .setMessage("the node's response does not match the request type")
           .build();
 
+  private static final Error NODE_TOO_OLD =
+      Error.newBuilder()
+          .setCode(ErrorCode.UNAVAILABLE)
+          .setOutcome(Outcome.NOT_APPLIED)
+          .setMessage("the node runs a version of Quorate without revisions and times to live; upgrade all members")
+          .build();
+
   private final ClientEventLoop loop;
   private final EndpointManager members;
   private final CallRouter router;
@@ -60,15 +67,21 @@ final class CallDispatcher implements Connection.Events {
   private final ConcurrentLinkedQueue<Call> inbox = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final SharedTimer timer;
+  private final Runnable onNewEpoch;
   private final Set<Call> outstanding = new LinkedHashSet<>();
   private final Set<Call> waiting = new LinkedHashSet<>();
   private boolean closed;
+
+  /** The highest epoch that a node has reported, or 0. */
+  private long epoch;
 
   CallDispatcher(
       ClientSettings settings,
       ClientEventLoop loop,
       ChannelFactory channels,
-      SessionTokenTracker token) {
+      SessionTokenTracker token,
+      Runnable onNewEpoch) {
+    this.onNewEpoch = onNewEpoch;
     this.loop = loop;
     this.token = token;
     timer = new SharedTimer(loop, this::checkDueCalls);
@@ -208,6 +221,10 @@ final class CallDispatcher implements Connection.Events {
       }
       return;
     }
+    if (connection.wouldIgnoreFields(call.request)) {
+      finish(call, CallFailure.rejected(call, NODE_TOO_OLD, false));
+      return;
+    }
     if (lostWrites.holdIfUnverified(call)
         || (call.request instanceof Request.Write write
             && write.inSession()
@@ -328,7 +345,7 @@ final class CallDispatcher implements Connection.Events {
     call.failedNodes.add(node);
     var other = router.pick(call);
     var connection = other == null || other == node ? null : other.connection;
-    if (connection != null && (unresponsive || retries.mayHedge(now))) {
+    if (connection != null && !connection.wouldIgnoreFields(call.request) && (unresponsive || retries.mayHedge(now))) {
       send(call, connection, now);
     }
   }
@@ -344,6 +361,12 @@ final class CallDispatcher implements Connection.Events {
     lostWrites.onTerm(topology.getTerm());
     if (members.update(connection, topology)) {
       wakeAll();
+    }
+    if (connection.epoch() > epoch) {
+      if (epoch != 0) {
+        onNewEpoch.run();
+      }
+      epoch = connection.epoch();
     }
   }
 
@@ -370,7 +393,7 @@ final class CallDispatcher implements Connection.Events {
       var write = reply.getWrite();
       var rejected = write.getResult().getRejected();
       onError(call, attempt, ErrorMapper.error(rejected, write.getNode()), true);
-    } else if (reply.hasRead() && lostWrites.holdReadIfUnverified(call)) {
+    } else if (reply.hasRead() && lostWrites.holdReadIfUnverified(call, reply.getRead())) {
       scheduleCheck(call);
     } else if (call.isWrite() ? reply.hasWrite() : reply.hasRead()) {
       complete(call, new Response(reply, attempt.connection, call.operationId()));

@@ -55,7 +55,7 @@ final class ClientContext {
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
     channels = new ChannelFactory(loop, security);
-    calls = new CallDispatcher(settings, loop, channels, token);
+    calls = new CallDispatcher(settings, loop, channels, token, () -> renewers.forEach(LeaseRenewer::renewNow));
     limiter = new InFlightLimiter(settings);
   }
 

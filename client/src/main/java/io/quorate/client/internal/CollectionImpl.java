@@ -166,6 +166,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   }
 
   @Override
+  public WriteDocumentsResult replaceIfRevision(Document document, long revision) {
+    return put(List.of(document), Precondition.NONE.withRevision(revision));
+  }
+
+  @Override
   public WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
     return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));
   }

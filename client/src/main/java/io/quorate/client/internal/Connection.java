@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /*
  * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
@@ -91,6 +92,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private boolean hasQueuedRead;
 
   private long epoch;
+  private boolean supportsRevisions;
   private long lastFrame = System.nanoTime();
   private long lastReceivedNanos;
   private long handedOutNanos = System.nanoTime() - HAND_OUT_NANOS;
@@ -119,6 +121,24 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   Endpoint node() {
     return node;
+  }
+
+  /** Returns whether the node runs a release that would ignore a field of the request. */
+  boolean wouldIgnoreFields(Request request) {
+    if (supportsRevisions || !(request instanceof Request.Write write)) {
+      return false;
+    }
+    var operation = write.operation();
+    var transaction = operation.getTransaction();
+    return operation.getPut().hasTtlMs()
+        || Stream.of(
+                operation.getPut().getPrecondition(),
+                operation.getDelete().getPrecondition(),
+                operation.getPutDocuments().getPrecondition(),
+                operation.getDeleteDocuments().getPrecondition())
+            .anyMatch(precondition -> precondition.getRevision() != 0)
+        || Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
+            .anyMatch(step -> step.getPut().hasTtlMs());
   }
 
   /** Returns the cluster epoch that the node last reported. */
@@ -290,6 +310,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     established = true;
     if (frame.hasTopology()) {
       epoch = Math.max(epoch, frame.getTopology().getEpoch());
+      supportsRevisions = frame.getTopology().getSupportsRevisions();
       identity.advanceEpoch(epoch);
       events.onTopology(this, frame.getTopology());
     }

@@ -106,7 +106,7 @@ record DocumentCalls(KvCalls kv, String name) {
     }
     var message = "collection %s exists with %s, not %s".formatted(name, found, requested);
     throw new PreconditionFailedException(
-        ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0);
+        ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0, 0);
   }
 
   /**

@@ -169,7 +169,7 @@ final class DocumentCodec {
             metadata,
             document.getVersion(),
             document.getCreateIndex(),
-            document.getModifyIndex());
+            document.getModifyIndex()).withRevisions(document.getRevision(), document.getCreateRevision());
     if (document.getVectorOmitted()) {
       stored = stored.withVectorOmitted();
     }

@@ -82,7 +82,7 @@ final class ErrorMapper {
       case TOO_LARGE -> new TooLargeException(failure);
       case NOT_FOUND -> new NotFoundException(failure);
       case PRECONDITION_FAILED ->
-          new PreconditionFailedException(failure, error.getCurrentVersion());
+          new PreconditionFailedException(failure, error.getCurrentVersion(), error.getCurrentRevision());
       case REFUSED -> new UnsafeOperationException(failure);
       case DATA_CORRUPT -> new DataCorruptException(failure);
       case DISK_FULL -> new DiskFullException(failure);
@@ -164,6 +164,7 @@ final class ErrorMapper {
         .setCode(rejected.getCode())
         .setMessage(rejected.getMessage())
         .setCurrentVersion(rejected.getCurrentVersion())
+        .setCurrentRevision(rejected.getCurrentRevision())
         .setNode(node)
         .build();
   }

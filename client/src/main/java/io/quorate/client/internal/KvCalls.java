@@ -28,7 +28,6 @@ import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -57,9 +56,7 @@ class KvCalls {
   CompletableFuture<PutResult> put(
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put =
-        Put.newBuilder()
-            .setKey(ProtoEncoder.bytes(key))
-            .setValue(ProtoEncoder.bytes(value))
+        ProtoEncoder.put(key, value, options.ttl())
             .setPrecondition(ProtoEncoder.precondition(options.precondition()))
             .setLeaseId(options.leaseId())
             .setReturnPrevious(options.returnPrevious());
@@ -70,6 +67,7 @@ class KvCalls {
               return new PutResult(
                   result.getVersion(),
                   result.getCreateIndex(),
+ result.getCreateRevision(),
                   result.hasPrevious()
                       ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
                       : Optional.empty(),

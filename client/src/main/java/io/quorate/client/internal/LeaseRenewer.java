@@ -98,6 +98,17 @@ final class LeaseRenewer implements LeaseKeepAlive {
     return Math.max(0, safe - (System.nanoTime() - current.asOfNanos()));
   }
 
+  /**
+   * Renews the lease at once, unless a renewal is in progress. Called on the event loop when the
+   * epoch changes, because a restore or a forced promotion may have discarded the lease.
+   */
+  void renewNow() {
+    var scheduled = renewal;
+    if (scheduled != null && scheduled.cancel(false)) {
+      scheduleRenewal(Duration.ZERO);
+    }
+  }
+
   private void renew() {
     if (ended.isDone()) {
       return;

@@ -2,14 +2,19 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ConsistencyToken;
 import io.quorate.client.EpochChangedException;
+import io.quorate.client.ErrorCode;
+import io.quorate.client.ErrorDetails;
+import io.quorate.client.Outcome;
 import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.WriteLostException;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +26,12 @@ import org.jspecify.annotations.Nullable;
  * is promoted, or when the leader changes after acknowledging an uncommitted put. After either
  * event, this class holds back new calls until it has verified that the client's last acknowledged
  * write still exists. If the write is gone, one of the waiting calls fails with {@link
- * WriteLostException} and has no effect. Confined to the event loop.
+ * WriteLostException} and has no effect. 
+ *
+ * <p>After a promotion or a restore, the latest state that the client has read is verified in the
+ * same way. If only that state is gone, the call fails with {@link RolledBackException}.
+ *
+ * <p>Confined to the event loop.
  */
 final class LostWriteCheck {
   private static final long CHECK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -66,17 +76,24 @@ final class LostWriteCheck {
    * @return whether the call was held back
    */
   boolean holdIfUnverified(Call call) {
-    var write = token.unverifiedWrite(identity.epoch());
-    return holdIfUnverified(call, write == null ? unverifiedTentative() : write);
+    var position = token.unverifiedWrite(identity.epoch());
+    if (position == null) {
+      position = unverifiedTentative();
+    }
+    return holdIfUnverified(call, position == null ? token.unverifiedRead(identity.epoch()) : position);
   }
 
   /**
    * Like {@link #holdIfUnverified(Call)}, but for a read whose response has already arrived. The
    * response may come from a new leader that is missing a put, if the old leader acknowledged the
-   * put before committing it.
+   * put before committing it. It may also come from a later epoch than
+   * the client knew of when it sent the read.
    */
-  boolean holdReadIfUnverified(Call read) {
-    return holdIfUnverified(read, unverifiedTentative());
+  boolean holdReadIfUnverified(Call read, ReadReply reply) {
+    var earlier = token.unverifiedRead(identity.epoch());
+    return earlier != null && SessionTokenTracker.position(reply).epoch() > earlier.epoch()
+        ? holdIfUnverified(read)
+        : holdIfUnverified(read, unverifiedTentative());
   }
 
   private @Nullable ConsistencyToken unverifiedTentative() {
@@ -98,7 +115,7 @@ final class LostWriteCheck {
       return false;
     }
     if (call.history().isEmpty()) {
-      call.addHistory("waiting to verify that this client's last write survived the failover");
+      call.addHistory("waiting to verify that this client's writes and reads survived the failover");
     }
     held.add(call);
     if (held.size() == 1) {
@@ -160,9 +177,10 @@ final class LostWriteCheck {
         // repeat the verification and report the loss.
         return;
       }
+      var error = token.isWrite(write) ? lost : rolledBack(write);
       token.forget(write, identity.epoch());
       calls.sessions().forget();
-      calls.fail(firstPending.get(), lost);
+      calls.fail(firstPending.get(), error);
     } else if (cause != null
         && isPermanent(cause)
         && (token.isTentative(write) || isDenial(cause))) {
@@ -181,6 +199,15 @@ final class LostWriteCheck {
       return;
     }
     waiting.forEach(calls::attempt);
+  }
+
+  private static RolledBackException rolledBack(ConsistencyToken read) {
+    return new RolledBackException(
+        ErrorDetails.of(
+            ErrorCode.ROLLED_BACK,
+            Outcome.NOT_APPLIED,
+            "this client has read state (epoch %d, index %d) that a restore or a forced promotion has rolled back; discard the results of earlier reads, and repeat the call"
+                .formatted(read.epoch(), read.index())));
   }
 
   private static boolean isDenial(Throwable cause) {

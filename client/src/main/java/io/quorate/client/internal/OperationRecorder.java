@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
  *       a version precondition records the expected version and, if it is rejected, the actual
  *       version.
- *   <li>A put with a lease is followed by a delete of unknown outcome, because the lease may expire
+ *   <li>A put with a lease or a time to live is followed by a delete of unknown outcome, because the key may expire
  *       at any time.
  *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
  *       branch is known, either branch may have run.
@@ -89,7 +89,7 @@ final class OperationRecorder implements AutoCloseable {
         options.precondition().absent()
             ? invoke(OperationKind.CAS, key, Arrays.asList(null, text))
             : invoke(OperationKind.WRITE, key, text, expected(options.precondition()));
-    var leased = options.leaseId() != 0 ? leaseExpiry(key) : null;
+    var leased = options.leaseId() != 0 || options.ttl().isPresent() ? leaseExpiry(key) : null;
     return (result, failure) -> {
       if (result == null) {
         failed(put, failure, scope.attempts());
@@ -204,7 +204,7 @@ final class OperationRecorder implements AutoCloseable {
 
   private Step step(Op operation) {
     if (operation instanceof Op.Put put) {
-      var leased = put.leaseId() == 0 ? null : leaseExpiry(put.key());
+      var leased = put.leaseId() == 0 && put.ttl().isEmpty() ? null : leaseExpiry(put.key());
       return new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
     }
     if (operation instanceof Op.Delete delete) {

@@ -42,7 +42,7 @@ final class ProtoDecoder {
         kv.getVersion(),
         kv.getCreateIndex(),
         kv.getModifyIndex(),
-        nonZero(kv.getLeaseId()));
+        nonZero(kv.getLeaseId()), kv.getRevision(), kv.getCreateRevision(), kv.hasTtlMs() ? Optional.of(Duration.ofMillis(kv.getTtlMs())) : Optional.empty());
   }
 
   static List<KeyValue> keyValues(List<io.quorate.proto.v1.KeyValue> kvs) {
@@ -65,7 +65,7 @@ final class ProtoDecoder {
         header.getStalenessMs() < 0
             ? Optional.empty()
             : Optional.of(Duration.ofMillis(header.getStalenessMs())),
-        token(header.getToken()));
+        token(header.getToken()), header.getRevision());
   }
 
   static WriteInfo writeInfo(WriteReply reply, OperationId operation) {
@@ -75,7 +75,7 @@ final class ProtoDecoder {
         reply.getAcknowledgedByList(),
         reply.getDuplicate(),
         operation,
-        reply.getNode());
+        reply.getNode(), reply.getResult().getRevision());
   }
 
   private static WriteConcern concern(Concern concern) {

@@ -18,6 +18,8 @@ import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
+import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the client's API types to protobuf messages. */
@@ -74,7 +76,14 @@ final class ProtoEncoder {
         .setAbsent(precondition.absent())
         .setVersion(precondition.version())
         .setCreateIndex(precondition.createIndex())
+        .setRevision(precondition.revision())
         .build();
+  }
+
+  /** Starts a put. The time to live is rounded up, so that the key never expires early. */
+  static Put.Builder put(Bytes key, Bytes value, Optional<Duration> ttl) {
+    var put = Put.newBuilder().setKey(bytes(key)).setValue(bytes(value));
+    return ttl.isEmpty() ? put : put.setTtlMs(ttl.get().plusNanos(999_999).toMillis());
   }
 
   static DeleteRange deleteRange(Bytes start, Bytes end, int limit) {
@@ -116,7 +125,11 @@ final class ProtoEncoder {
                   case GREATER -> Relation.GREATER;
                 });
     var operand = compare.operand();
-    if (operand instanceof io.quorate.client.Compare.Operand.Version version) {
+    if (operand instanceof io.quorate.client.Compare.Operand.Revision last) {
+      message.setRevision(last.revision());
+    } else if (operand instanceof io.quorate.client.Compare.Operand.CreateRevision first) {
+      message.setCreateRevision(first.revision());
+    } else if (operand instanceof io.quorate.client.Compare.Operand.Version version) {
       message.setVersion(version.version());
     } else if (operand instanceof io.quorate.client.Compare.Operand.CreateIndex created) {
       message.setCreateIndex(created.index());
@@ -143,9 +156,7 @@ final class ProtoEncoder {
     var message = TransactionOperation.newBuilder();
     if (op instanceof Op.Put put) {
       message.setPut(
-          Put.newBuilder()
-              .setKey(bytes(put.key()))
-              .setValue(bytes(put.value()))
+          put(put.key(), put.value(), put.ttl())
               .setLeaseId(put.leaseId())
               .setReturnPrevious(put.returnPrevious()));
     } else if (op instanceof Op.Delete delete) {

@@ -20,6 +20,7 @@ import io.quorate.client.Transaction;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ReadRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -234,6 +235,7 @@ final class RollbackReplay {
             lost,
             current.map(KeyValue::value),
             ProtoDecoder.nonZero(record.getLeaseId()),
+Optional.of(record.getTtlMs()).filter(ms -> ms != 0).map(Duration::ofMillis),
             status,
             ""),
         current.map(KeyValue::modifyIndex).orElse(0L));
@@ -318,7 +320,7 @@ final class RollbackReplay {
   private static RolledBackRecord with(RolledBackRecord lost, ReplayStatus status, String error) {
     if (lost instanceof RolledBackKey key) {
       return new RolledBackKey(
-          key.key(), key.rolledBack(), key.current(), key.leaseId(), status, error);
+          key.key(), key.rolledBack(), key.current(), key.leaseId(), key.ttl(), status, error);
     }
     var document = (RolledBackDocument) lost;
     return new RolledBackDocument(
@@ -346,7 +348,7 @@ final class RollbackReplay {
     }
     var key = (RolledBackKey) lost;
     return key.rolledBack()
-        .<Op>map(value -> Op.put(key.key(), value))
+        .<Op>map(value -> new Op.Put(key.key(), value, 0, false, key.ttl()))
         .orElseGet(() -> Op.delete(key.key()));
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ConsistencyToken;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.Reply;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -21,6 +22,9 @@ final class SessionTokenTracker {
    */
   private final ConcurrentSkipListMap<Long, ConsistencyToken> written =
       new ConcurrentSkipListMap<>();
+
+  /** Like {@link #written}, but for the latest state that this client has read. */
+  private final ConcurrentSkipListMap<Long, ConsistencyToken> observed = new ConcurrentSkipListMap<>();
 
   /**
    * The log position of the last put that the leader acknowledged before committing it, by Raft
@@ -66,6 +70,29 @@ final class SessionTokenTracker {
     return first == null || first.getKey() >= epoch ? null : first.getValue();
   }
 
+  /** Like {@link #unverifiedWrite}, but for state that the client has read. */
+  @Nullable ConsistencyToken unverifiedRead(long epoch) {
+    var first = observed.firstEntry();
+    return first == null || first.getKey() >= epoch ? null : first.getValue();
+  }
+
+  /** Returns whether the position is that of a tracked write, as opposed to a read. */
+  boolean isWrite(ConsistencyToken position) {
+    return isTentative(position) || position.equals(written.get(position.epoch()));
+  }
+
+  /** Returns the position of the state that a read saw. */
+  static ConsistencyToken position(ReadReply read) {
+    var header = read.hasHeader() ? read.getHeader() : read.getScan().getHeader();
+    return ProtoDecoder.token(header.getToken());
+  }
+
+  private void observeRead(ConsistencyToken token) {
+    if (token.index() != 0) {
+      observed.merge(token.epoch(), token, ConsistencyToken::max);
+    }
+  }
+
   /** Records that the client has confirmed that the write survived a failover. */
   void markVerified(ConsistencyToken write) {
     if (tentative.remove(write.term(), write)) {
@@ -73,6 +100,7 @@ final class SessionTokenTracker {
       written.merge(write.epoch(), write, ConsistencyToken::max);
     } else {
       written.remove(write.epoch(), write);
+      observed.remove(write.epoch(), write);
     }
   }
 
@@ -84,8 +112,12 @@ final class SessionTokenTracker {
   void observe(Reply reply) {
     if (reply.hasRead()) {
       var read = reply.getRead();
-      var header = read.hasHeader() ? read.getHeader() : read.getScan().getHeader();
-      observe(ProtoDecoder.token(header.getToken()));
+      var token = position(read);
+      observe(token);
+      // Pings and the client's own checks read no keys, and so reveal no data.
+      if (!read.hasMultiGet() || read.getMultiGet().getResultsCount() > 0) {
+        observeRead(token);
+      }
     } else if (reply.getWrite().getTentative()) {
       var token = ProtoDecoder.token(reply.getWrite().getToken());
       tentative.merge(token.term(), token, ConsistencyToken::max);
@@ -95,6 +127,8 @@ final class SessionTokenTracker {
       observe(token);
       if (token.index() != 0 && hasChangedData(write.getResult())) {
         written.merge(token.epoch(), token, ConsistencyToken::max);
+      } else if (write.getResult().hasTransaction() || write.getResult().getRejected().getCurrentVersion() != 0) {
+        observeRead(token);
       }
     }
   }
@@ -143,5 +177,6 @@ final class SessionTokenTracker {
                 ? null
                 : current);
     written.headMap(epoch).clear();
+    observed.headMap(epoch).clear();
   }
 }

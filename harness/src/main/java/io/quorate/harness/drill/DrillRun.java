@@ -8,6 +8,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicationMode;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import io.quorate.harness.HarnessException;
@@ -219,7 +220,7 @@ public final class DrillRun {
   private void replay() {
     try {
       var _ = cluster.kv().get(prefix);
-    } catch (WriteLostException e) {
+    } catch (WriteLostException | RolledBackException e) {
       // The failover rolled back the write that acquired the drill's lock. The client reports a
       // lost write only once, so catching the exception here lets the calls below succeed.
     }
