@@ -98,6 +98,7 @@ public final class CommandFailure extends RuntimeException {
     if (!e.attempts().isEmpty()) details.add("attempts", e.attempts());
     if (e instanceof PreconditionFailedException failed) {
       details.add("current_version", failed.currentVersion());
+      details.add("current_revision", Long.toString(failed.currentRevision()));
     }
     if (e instanceof ConcernNotMetException unmet) {
       details

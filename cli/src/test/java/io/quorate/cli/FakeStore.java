@@ -51,7 +51,7 @@ final class FakeStore implements AutoCloseable {
     var proposed = new ProposedCommand(session, sequence, 0, OperationCodec.decode(operation));
     index++;
     var applied = engine.apply(1, index, new Entry(index, index, List.of(proposed)));
-    return ResultCodec.encode(applied.getFirst().result());
+    return ResultCodec.encode(applied.getFirst());
   }
 
   <T> T read(Function<StateView, T> reader) {

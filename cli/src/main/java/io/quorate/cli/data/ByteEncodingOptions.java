@@ -106,7 +106,7 @@ final class ByteEncodingOptions {
   }
 
   /**
-   * Returns a key-value pair as JSON, including its version, its lease, and the log indexes at
+   * Returns a key-value pair as JSON, including its version, revisions, lease, time to live, and the log indexes at
    * which it was created and last modified.
    */
   Json.Fields record(KeyValue kv, boolean keysOnly) {
@@ -116,10 +116,14 @@ final class ByteEncodingOptions {
   }
 
   static Json.Fields addMetadata(Json.Fields fields, KeyValue kv) {
-    return fields
+    fields
         .add("version", kv.version())
         .add("create_index", kv.createIndex())
         .add("modify_index", kv.modifyIndex())
-        .add("lease", kv.leaseId().orElse(0));
+        .add("lease", kv.leaseId().orElse(0))
+        .add("revision", Long.toString(kv.revision()))
+        .add("create_revision", Long.toString(kv.createRevision()));
+    kv.ttl().ifPresent(ttl -> fields.add("ttl_ms", ttl.toMillis()));
+    return fields;
   }
 }

@@ -149,7 +149,8 @@ final class DocumentParser {
         Json.fields()
             .add("id", document.id())
             .add("metadata", document.metadata())
-            .add("version", document.version());
+            .add("version", document.version())
+            .add("revision", Long.toString(document.revision()));
     var vector = document.vector();
     if (vector.length > 0) {
       var numbers = new ArrayList<Double>();

@@ -117,6 +117,18 @@ final class JsonInput implements AutoCloseable {
     throw error("expected a number from 0 to 2^63-1, found " + parser.getText());
   }
 
+  /** Reads a revision, which is normally a string because many JSON tools round large numbers. */
+  long revision() throws IOException {
+    if (parser.currentToken() != JsonToken.VALUE_STRING) return number();
+    try {
+      var revision = Long.parseLong(parser.getText());
+      if (revision >= 0) return revision;
+    } catch (NumberFormatException e) {
+      // Fall through to the error below, which states the valid range.
+    }
+    throw error("expected a revision from 0 to 2^63-1, found " + found());
+  }
+
   boolean bool() throws IOException {
     if (parser.currentToken() != JsonToken.VALUE_TRUE)
       expect(JsonToken.VALUE_FALSE, "true or false");

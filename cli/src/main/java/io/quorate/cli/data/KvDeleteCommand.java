@@ -39,6 +39,9 @@ final class KvDeleteCommand extends ClientCommand {
   @Option(names = "--yes", description = "With --all, skips the confirmation prompt.")
   private boolean yes;
 
+  @Option(names = "--if-revision", paramLabel = "N", description = "Deletes the key only if it has this revision.")
+  private @Nullable Long revision;
+
   @Option(
       names = "--if-version",
       paramLabel = "N",
@@ -53,8 +56,8 @@ final class KvDeleteCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    if ((prefix || all) && (version != null || previous)) {
-      throw usage("--prefix and --all cannot be combined with --if-version or --previous");
+    if ((prefix || all) && (revision != null || version != null || previous)) {
+      throw usage("--prefix and --all cannot be combined with --if-revision, --if-version or --previous");
     }
     var kv = write.applyTo(client.kv());
     if (all) {
@@ -90,6 +93,7 @@ final class KvDeleteCommand extends ClientCommand {
 
   private DeleteOptions options() {
     var options = DeleteOptions.defaults();
+    if (revision != null) options = options.ifRevision(revision);
     if (version != null) options = options.ifVersion(version);
     return previous ? options.withPrevious() : options;
   }

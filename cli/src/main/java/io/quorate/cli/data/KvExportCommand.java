@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
-      "`kv import` reads the output back byte for byte. Versions and leases are not exported."
+      "`kv import` reads the output back byte for byte. Revisions, versions, leases and times to"
+ + " live are not exported."
     },
     footer = {
       "",
@@ -59,6 +60,7 @@ final class KvExportCommand extends ClientCommand {
   protected int run(QuorateClient client) throws IOException {
     var lines = lineFormat();
     var count = 0L;
+    var expiring = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
         var progress =
@@ -66,9 +68,13 @@ final class KvExportCommand extends ClientCommand {
       for (var kv : cursor) {
         out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);
+        if (kv.ttl().isPresent()) expiring++;
       }
     }
     output().note("exported " + PluralFormatter.of(count, "key"));
+    if (expiring > 0) {
+      output().note(PluralFormatter.of(expiring, "key", "has", "have") + " a time to live, which `kv import` does not restore");
+    }
     return ExitCode.OK;
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.DurationConverter;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
@@ -10,6 +11,7 @@ import io.quorate.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -26,6 +28,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  quorate kv put user:1 Ada --if-absent",
+      "  quorate kv put user:1 Grace --if-revision 41",
+      "  quorate kv put session:7 active --ttl 30m",
       "  quorate kv put photo:1 --value-file ada.jpg --concern all"
     })
 final class KvPutCommand extends ClientCommand {
@@ -56,6 +60,15 @@ final class KvPutCommand extends ClientCommand {
               + " A put without this option detaches the key from its lease.")
   private long lease;
 
+  @Option(
+      names = "--ttl",
+      converter = DurationConverter.class,
+      paramLabel = "DURATION",
+      description =
+          "Deletes the key after this time, such as 500ms or 30m. A put without this option removes"
+              + " the key's time to live.")
+  private @Nullable Duration ttl;
+
   @Option(names = "--previous", description = "Prints the previous value.")
   private boolean previous;
 
@@ -70,6 +83,9 @@ final class KvPutCommand extends ClientCommand {
   }
 
   static final class Condition {
+    @Option(names = "--if-revision", paramLabel = "N", description = "Writes only if the key has this revision.")
+    private @Nullable Long revision;
+
     @Option(
         names = "--if-version",
         paramLabel = "N",
@@ -81,6 +97,7 @@ final class KvPutCommand extends ClientCommand {
     private boolean absent;
 
     PutOptions applyTo(PutOptions options) {
+      if (revision != null) return options.ifRevision(revision);
       return absent || version == null ? options.ifAbsent() : options.ifVersion(version);
     }
   }
@@ -92,7 +109,8 @@ final class KvPutCommand extends ClientCommand {
       var fields = encoding.addKey(Json.fields(), encoding.key(key));
       fields.add("version", result.tentative() ? null : result.version());
       WriteOptions.add(fields, result.write())
-          .add("create_index", result.tentative() ? null : result.createIndex());
+          .add("create_index", result.tentative() ? null : result.createIndex())
+.add("create_revision", result.tentative() ? null : Long.toString(result.createRevision()));
       if (result.tentative()) fields.add("tentative", true);
       result.previous().ifPresent(kv -> fields.add("previous", encoding.record(kv, false)));
       output().document(fields);
@@ -103,7 +121,7 @@ final class KvPutCommand extends ClientCommand {
                   + WriteOptions.text(result.write())
                   + "; not yet replicated to a majority, so a failover can lose it");
     } else {
-      output().line("version " + result.version() + ", " + WriteOptions.text(result.write()));
+      output().line("version " + result.version() + ", revision " + result.revision() + ", " + WriteOptions.text(result.write()));
       result
           .previous()
           .ifPresent(
@@ -125,6 +143,7 @@ final class KvPutCommand extends ClientCommand {
     var options = PutOptions.defaults();
     if (condition != null) options = condition.applyTo(options);
     if (lease != 0) options = options.withLease(lease);
+    if (ttl != null) options = options.withTtl(ttl);
     return previous ? options.withPrevious() : options;
   }
 }

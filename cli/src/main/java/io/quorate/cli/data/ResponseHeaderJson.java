@@ -15,6 +15,7 @@ final class ResponseHeaderJson {
         .add("epoch", header.epoch())
         .add("term", header.term())
         .add("applied_index", header.appliedIndex())
+        .add("revision", Long.toString(header.revision()))
         .add("read_index", header.readIndex().orElse(0))
         .add("method", header.method())
         .add("staleness_ms", header.staleness().map(Duration::toMillis).orElse(-1L))

@@ -9,6 +9,7 @@ import io.quorate.client.Document;
 import io.quorate.client.Op;
 import io.quorate.client.Transaction;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +70,9 @@ final class TransactionJsonParser {
             bytes("key", key),
             List.of(
                 new Field("collection", () -> set(collection, input::string)),
-                new Field("version", () -> set(operand, () -> new Operand.Version(input.number()))),
+                new Field("revision", () -> set(operand, () -> new Operand.Revision(input.revision()))),
+new Field("create_revision", () -> set(operand, () -> new Operand.CreateRevision(input.revision()))),
+new Field("version", () -> set(operand, () -> new Operand.Version(input.number()))),
                 new Field(
                     "create_index",
                     () -> set(operand, () -> new Operand.CreateIndex(input.number()))),
@@ -90,7 +93,8 @@ final class TransactionJsonParser {
         require(
             position,
             operand,
-            "a comparison needs one of version, create_index, modify_index, lease, exists, value"));
+            "a comparison needs one of revision, create_revision, version, create_index,"
+ + " modify_index, lease, exists, value"));
   }
 
   private Relation relation() throws IOException {
@@ -155,6 +159,7 @@ final class TransactionJsonParser {
     var key = new OptionalJsonField<Bytes>();
     var value = new OptionalJsonField<Bytes>();
     var lease = new OptionalJsonField<Long>();
+    var ttl = new OptionalJsonField<Duration>();
     var previous = new OptionalJsonField<Boolean>();
     var position = input.currentPosition();
     input.object(
@@ -163,12 +168,16 @@ final class TransactionJsonParser {
             concat(bytes("key", key), bytes("value", value)),
             List.of(
                 new Field("lease", () -> set(lease, () -> input.number())),
+new Field("ttl_ms", () -> set(ttl, () -> Duration.ofMillis(input.number()))),
                 new Field("previous", () -> set(previous, () -> input.bool())))));
-    return new Op.Put(
+    try {
+ return new Op.Put(
         require(position, key, "a put needs a \"key\""),
         require(position, value, "a put needs a \"value\""),
-        lease.get().orElse(0L),
-        previous.get().orElse(false));
+        lease.get().orElse(0L), previous.get().orElse(false), ttl.get());
+    } catch (IllegalArgumentException e) {
+      throw input.error(position, String.valueOf(e.getMessage()));
+    }
   }
 
   private Op delete() throws IOException {

@@ -21,11 +21,12 @@ import picocli.CommandLine.Parameters;
           + " \"else\" operations. Exits with 0 in both cases; \"succeeded\" shows which branch"
           + " ran.",
       "",
-      "A comparison has a \"key\"; one of \"version\", \"create_index\", \"modify_index\","
+      "A comparison has a \"key\"; one of \"revision\", \"create_revision\","
+ + " \"version\", \"create_index\", \"modify_index\","
           + " \"lease\", \"value\" or \"exists\"; and an operator \"is\": = (default), !=, < or >."
-          + " For a key that does not exist, the version, indexes and lease are 0.",
+          + " For a key that does not exist, the revisions, version, indexes and lease are 0.",
       "An operation is one of:",
-      "  {\"put\":{\"key\",\"value\",\"lease\",\"previous\"}}     {\"get\":{\"key\"}}",
+      "  {\"put\":{\"key\",\"value\",\"lease\",\"ttl_ms\",\"previous\"}}  {\"get\":{\"key\"}}",
       "  {\"delete\":{\"key\",\"previous\"}}                 "
           + " {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
       "  {\"put_documents\":{\"collection\",\"documents\"}} "

@@ -45,6 +45,7 @@ final class WriteOptions {
 
   static Json.Fields add(Json.Fields fields, WriteInfo write) {
     return fields
+        .add("revision", Long.toString(write.revision()))
         .add("token", write.token().toString())
         .add("concern", write.concern().toString())
         .add("acknowledged_by", write.acknowledgedBy())

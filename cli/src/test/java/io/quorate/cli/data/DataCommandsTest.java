@@ -119,6 +119,22 @@ class DataCommandsTest {
   }
 
   @Test
+  void comparesRevisionsAndSetsATimeToLive() {
+    var put = JsonDocument.of(runOk("kv", "put", "k", "v", "--ttl", "1m", "-o", "json").out());
+    var revision = (String) put.get("revision");
+    var get = JsonDocument.of(runOk("kv", "get", "k", "-o", "json").out());
+    assertEquals(revision, get.get("revision"));
+    assertEquals(60_000L, get.get("ttl_ms"));
+    assertTrue(runOk("kv", "export").err().contains("1 key has a time to live"));
+    runOk("kv", "put", "k", "w", "--if-revision", String.valueOf(revision));
+    var stale = cluster.run("kv", "delete", "k", "--if-revision", String.valueOf(revision));
+    assertEquals(ExitCode.FAILED, stale.code(), stale::toString);
+    assertTrue(stale.err().contains("at revision " + revision), stale::toString);
+    assertEquals(ExitCode.USAGE, cluster.run("kv", "put", "k", "v", "--ttl", "0s").code());
+    assertEquals(ExitCode.USAGE, cluster.run("kv", "put", "k", "v", "--if-revision", "0").code());
+  }
+
+  @Test
   void deleteSucceedsWhetherOrNotTheKeyExists() {
     runOk("kv", "put", "k", "v");
     var delete = json(runOk("kv", "delete", "k", "--previous", "-o", "json"));

@@ -11,6 +11,7 @@ import io.quorate.client.Compare;
 import io.quorate.client.Compare.Operand;
 import io.quorate.client.Compare.Relation;
 import io.quorate.client.Op;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,7 +78,7 @@ class TransactionJsonParserTest {
         "{\"then\": [{\"put\": {\"value\": \"a\"}}]}  |1:19| needs a \"key\"",
         "{\"then\": [{\"get\": {\"key\": \"a\"}, \"put\": {\"key\":\"a\",\"value\":\"b\"}}]} |1:40|"
             + " only one",
-        "{\"compare\": [{\"key\": \"a\"}]}             |1:14| needs one of version",
+        "{\"compare\": [{\"key\": \"a\"}]}             |1:14| needs one of revision",
         "{\"compare\": [{\"key\": \"a\", \"version\": -1}]} |1:38| from 0",
         "{\"compare\": [{\"key\": \"a\", \"version\": 1, \"is\": \"==\"}]} |1:47| one of =",
         "{\"compare\": [{\"key\": \"a\", \"version\": 1, \"exists\": true}]} |1:51| only one",
@@ -101,5 +102,20 @@ class TransactionJsonParserTest {
             () -> TransactionJsonParser.parse("t.json", "{\n  \"then\": [\n    {\"pat\": 1}]}"));
     assertTrue(failure.getMessage().startsWith("t.json:3:6: "), failure.getMessage());
     assertTrue(failure.getMessage().contains("did you mean \"put\"?"), failure.getMessage());
+  }
+
+  @Test
+  void parsesRevisionsAndTimesToLive() throws Exception {
+    var parsed =
+        TransactionJsonParser.parse(
+            "t.json",
+            """
+            {"compare": [{"key": "a", "revision": "1800000000000000001"}, {"key": "b", "create_revision": 0}],
+             "then": [{"put": {"key": "a", "value": "1", "ttl_ms": 250}}]}
+            """);
+    assertEquals(
+        List.of(Compare.revision("a").equalTo(1800000000000000001L), Compare.createRevision("b").equalTo(0)),
+        parsed.compares());
+    assertEquals(List.of(Op.put("a", "1", Duration.ofMillis(250))), parsed.then());
   }
 }
