@@ -224,7 +224,7 @@ final class GroupCoreComponents {
             state
                 .query(
                     engine ->
-                        engine.needsRevisionJump(term)
+                        engine.needsRevisionJump(term) || engine.revision() < discardedRevision
                             ? Math.max(engine.revision(), discardedRevision) + REVISION_MARGIN
                             : 0)
                 .orElse(0L));
