@@ -283,7 +283,8 @@ public interface Admin {
    * <p>First, each node copies the backup while the cluster continues to serve requests. If the
    * call stops during this phase, nothing has changed. The cluster is then unavailable while the
    * nodes switch over. Writes made after the restore point are lost, and a client whose last write
-   * was lost gets a {@link WriteLostException}, and one that has read a lost write gets a {@link RolledBackException}.
+   * was lost gets a {@link WriteLostException}, and one that has read a lost write gets a {@link
+   * RolledBackException}.
    *
    * <p>Unlike {@code quorate backup restore}, this method does not write to the backup repository.
    * The cluster's next backup records the restore there.

@@ -16,7 +16,8 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
 
   /**
    * Returns a copy that deletes only if the key has not changed since it was read. Unlike {@link
-   * #ifVersion}, this also detects a key that was deleted and created again, or restored from a backup.
+   * #ifVersion}, this also detects a key that was deleted and created again, or restored from a
+   * backup.
    *
    * @param current the key's record, as returned by an earlier read
    * @return the new options
@@ -26,9 +27,9 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
   }
 
   /**
-   * Returns a copy that deletes only if the key has the given revision. This is the recommended form
-   * of compare-and-set, because a revision is not reused when a key is deleted and created again,
-   * or when the cluster is restored from a backup.
+   * Returns a copy that deletes only if the key has the given revision. This is the recommended
+   * form of compare-and-set, because a revision is not reused when a key is deleted and created
+   * again, or when the cluster is restored from a backup.
    *
    * @param revision the expected {@link KeyValue#revision}, at least 1
    * @return the new options
@@ -50,7 +51,8 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
       throw new IllegalArgumentException("version must be at least 1; found " + version);
     }
     return new DeleteOptions(
-        new Precondition(false, version, precondition.createIndex(), precondition.revision()), returnPrevious);
+        new Precondition(false, version, precondition.createIndex(), precondition.revision()),
+        returnPrevious);
   }
 
   /**
@@ -63,7 +65,8 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    */
   public DeleteOptions ifCreateIndex(long index) {
     return new DeleteOptions(
-        new Precondition(false, precondition.version(), index, precondition.revision()), returnPrevious);
+        new Precondition(false, precondition.version(), index, precondition.revision()),
+        returnPrevious);
   }
 
   /** {@return a copy that requests the deleted record in the result} */

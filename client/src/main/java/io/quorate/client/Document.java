@@ -124,7 +124,17 @@ public final class Document {
    * @return the new document
    */
   public Document withRevisions(long last, long created) {
-    return new Document(id, metadata, vector, version, createIndex, modifyIndex, last, created, vectorOmitted, metadataOmitted);
+    return new Document(
+        id,
+        metadata,
+        vector,
+        version,
+        createIndex,
+        modifyIndex,
+        last,
+        created,
+        vectorOmitted,
+        metadataOmitted);
   }
 
   /**
@@ -134,7 +144,16 @@ public final class Document {
    */
   public Document withVectorOmitted() {
     return new Document(
-        id, metadata, vector, version, createIndex, modifyIndex, revision, createRevision, true, metadataOmitted);
+        id,
+        metadata,
+        vector,
+        version,
+        createIndex,
+        modifyIndex,
+        revision,
+        createRevision,
+        true,
+        metadataOmitted);
   }
 
   /**
@@ -144,7 +163,16 @@ public final class Document {
    */
   public Document withMetadataOmitted() {
     return new Document(
-        id, metadata, vector, version, createIndex, modifyIndex, revision, createRevision, vectorOmitted, true);
+        id,
+        metadata,
+        vector,
+        version,
+        createIndex,
+        modifyIndex,
+        revision,
+        createRevision,
+        vectorOmitted,
+        true);
   }
 
   /**
@@ -159,7 +187,16 @@ public final class Document {
     var fields = new TreeMap<String, @Nullable Object>(metadata);
     fields.putAll(MetadataValues.metadata(Collections.singletonMap(field, value)));
     return new Document(
-        id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, 0, 0, vectorOmitted, metadataOmitted);
+        id,
+        Collections.unmodifiableMap(fields),
+        vector,
+        0,
+        0,
+        0,
+        0,
+        0,
+        vectorOmitted,
+        metadataOmitted);
   }
 
   /**

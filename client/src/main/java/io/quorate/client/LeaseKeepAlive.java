@@ -4,7 +4,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Renews a lease in the background until it is closed, at intervals of one third of the lease's
- * time to live. It also renews the lease as soon as it learns of a promotion or a restore, which may have discarded the lease. Obtain an instance from {@link Leases#autoKeepAlive}. Thread-safe.
+ * time to live. It also renews the lease as soon as it learns of a promotion or a restore, which
+ * may have discarded the lease. Obtain an instance from {@link Leases#autoKeepAlive}. Thread-safe.
  */
 public interface LeaseKeepAlive extends AutoCloseable {
   /**

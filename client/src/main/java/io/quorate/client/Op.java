@@ -18,7 +18,8 @@ public sealed interface Op {
    * @param returnPrevious whether the result includes the replaced record
    * @param ttl the time after which the key is deleted, if any
    */
-  record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious, Optional<Duration> ttl) implements Op {
+  record Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious, Optional<Duration> ttl)
+      implements Op {
     /**
      * Validates the time to live.
      *

@@ -27,7 +27,7 @@ public record Precondition(boolean absent, long version, long createIndex, long 
     if (absent && (version != 0 || createIndex != 0 || revision != 0)) {
       throw new IllegalArgumentException(
           "a precondition that requires an absent key cannot also require a revision, version or"
- + " create index");
+              + " create index");
     }
     if (version < 0 || createIndex < 0 || revision < 0) {
       throw new IllegalArgumentException("revision, version and create index must not be negative");

@@ -21,7 +21,8 @@ public final class PreconditionFailedException extends QuorateException {
    *     was absent
    * @param currentRevision the key's revision at that time, or 0 if the key was absent
    */
-  public PreconditionFailedException(ErrorDetails details, long currentVersion, long currentRevision) {
+  public PreconditionFailedException(
+      ErrorDetails details, long currentVersion, long currentRevision) {
     super(details);
     this.currentVersion = currentVersion;
     this.currentRevision = currentRevision;
@@ -32,7 +33,9 @@ public final class PreconditionFailedException extends QuorateException {
     return currentVersion;
   }
 
-  /** {@return the key's revision when the precondition was evaluated, or 0 if the key was absent} */
+  /**
+   * {@return the key's revision when the precondition was evaluated, or 0 if the key was absent}
+   */
   public long currentRevision() {
     return currentRevision;
   }

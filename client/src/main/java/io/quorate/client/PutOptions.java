@@ -13,10 +13,12 @@ import java.util.Optional;
  * @param ttl the time after which the key is deleted; if empty, the put removes any time to live
  *     that the key had
  */
-public record PutOptions(Precondition precondition, long leaseId, boolean returnPrevious, Optional<Duration> ttl) {
+public record PutOptions(
+    Precondition precondition, long leaseId, boolean returnPrevious, Optional<Duration> ttl) {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
   private static final Duration MAX_TTL = Duration.ofDays(3653);
-  private static final PutOptions DEFAULTS = new PutOptions(Precondition.NONE, 0, false, Optional.empty());
+  private static final PutOptions DEFAULTS =
+      new PutOptions(Precondition.NONE, 0, false, Optional.empty());
 
   /**
    * Validates the options.
@@ -37,7 +39,8 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
       return;
     }
     if (ttl.get().compareTo(MIN_TTL) < 0 || ttl.get().compareTo(MAX_TTL) > 0) {
-      throw new IllegalArgumentException("time to live must be 1 ms to 10 years; found " + ttl.get());
+      throw new IllegalArgumentException(
+          "time to live must be 1 ms to 10 years; found " + ttl.get());
     }
     if (leaseId != 0) {
       throw new IllegalArgumentException("a key can have a time to live or a lease, but not both");
@@ -63,12 +66,15 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
    * @throws IllegalArgumentException if these options have another condition
    */
   public PutOptions ifAbsent() {
-    return with(new Precondition(true, precondition.version(), precondition.createIndex(), precondition.revision()));
+    return with(
+        new Precondition(
+            true, precondition.version(), precondition.createIndex(), precondition.revision()));
   }
 
   /**
    * Returns a copy that writes only if the key has not changed since it was read. Unlike {@link
-   * #ifVersion}, this also detects a key that was deleted and created again, or restored from a backup.
+   * #ifVersion}, this also detects a key that was deleted and created again, or restored from a
+   * backup.
    *
    * @param current the key's record, as returned by an earlier read
    * @return the new options
@@ -85,7 +91,8 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
    *
    * @param revision the expected {@link KeyValue#revision}, at least 1
    * @return the new options
-   * @throws IllegalArgumentException if the revision is less than 1, or these options require an absent key
+   * @throws IllegalArgumentException if the revision is less than 1, or these options require an
+   *     absent key
    */
   public PutOptions ifRevision(long revision) {
     return with(precondition.withRevision(revision));
@@ -102,7 +109,12 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
   public PutOptions ifVersion(long version) {
     return version == 0
         ? ifAbsent()
-        : with(new Precondition(precondition.absent(), version, precondition.createIndex(), precondition.revision()));
+        : with(
+            new Precondition(
+                precondition.absent(),
+                version,
+                precondition.createIndex(),
+                precondition.revision()));
   }
 
   /**
@@ -115,7 +127,9 @@ public record PutOptions(Precondition precondition, long leaseId, boolean return
    *     key
    */
   public PutOptions ifCreateIndex(long index) {
-    return with(new Precondition(precondition.absent(), precondition.version(), index, precondition.revision()));
+    return with(
+        new Precondition(
+            precondition.absent(), precondition.version(), index, precondition.revision()));
   }
 
   /**

@@ -68,9 +68,9 @@ public record PutResult(
   }
 
   /**
-   * Returns the given value, or throws if it is not known yet because the put was
-   * acknowledged before it was committed. Returning 0 instead would be unsafe, because a
-   * precondition interprets 0 as "absent" or "unconditional".
+   * Returns the given value, or throws if it is not known yet because the put was acknowledged
+   * before it was committed. Returning 0 instead would be unsafe, because a precondition interprets
+   * 0 as "absent" or "unconditional".
    */
   private long requireCommitted(long value, String name) {
     if (tentative) {

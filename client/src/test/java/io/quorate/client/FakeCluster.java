@@ -53,7 +53,6 @@ import org.jspecify.annotations.Nullable;
 final class FakeCluster implements AutoCloseable {
   volatile boolean supportsRevisions = true;
 
-
   enum ResponseMode {
     REPLY,
     NO_RESPONSE,

@@ -136,7 +136,8 @@ class PutAndGetTest {
       try (var oldClient = old.client().build()) {
         var put = PutOptions.defaults();
         for (var options : List.of(put.ifRevision(7), put.withTtl(Duration.ofSeconds(1)))) {
-          var failure = assertThrows(UnavailableException.class, () -> oldClient.kv().put("a", "1", options));
+          var failure =
+              assertThrows(UnavailableException.class, () -> oldClient.kv().put("a", "1", options));
           assertEquals(Outcome.NOT_APPLIED, failure.outcome());
         }
         assertEquals(1, oldClient.kv().put("a", "1").version());

@@ -80,7 +80,17 @@ class ValuesTest {
 
   @Test
   void ifUnchangedRequiresTheRevisionVersionAndCreateIndex() {
-    var current = new KeyValue(Bytes.utf8("k"), Bytes.EMPTY, 3, 41, 50, OptionalLong.empty(), 70, 60, Optional.empty());
+    var current =
+        new KeyValue(
+            Bytes.utf8("k"),
+            Bytes.EMPTY,
+            3,
+            41,
+            50,
+            OptionalLong.empty(),
+            70,
+            60,
+            Optional.empty());
     var expected = new Precondition(false, 3, 41, 70);
     assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());
     assertEquals(expected, DeleteOptions.defaults().ifUnchanged(current).precondition());
@@ -93,7 +103,8 @@ class ValuesTest {
     assertThrows(IllegalArgumentException.class, () -> put.ifRevision(1).ifAbsent());
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ZERO));
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
-    assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
+    assertThrows(
+        IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
     assertEquals(5, put.ifRevision(5).ifVersion(2).ifCreateIndex(3).precondition().revision());
   }
 

@@ -65,7 +65,9 @@ class RevisionsTest {
     assertEquals(puts.getFirst().join().revision(), revision);
     assertEquals(read.header().revision() + 1, kv.delete("k0").revision());
     var recreated = kv.put("k0", "other").revision();
-    var stale = assertThrows(PreconditionFailedException.class, () -> kv.put("k0", "v", PUT.ifRevision(revision)));
+    var stale =
+        assertThrows(
+            PreconditionFailedException.class, () -> kv.put("k0", "v", PUT.ifRevision(revision)));
     assertEquals(recreated, stale.currentRevision());
 
     var documents = node.client().collection("c");
@@ -77,7 +79,9 @@ class RevisionsTest {
     assertEquals(both.revision(), kv.get("k0").kv().orElseThrow().revision());
     assertEquals(both.revision(), documents.get("d").orElseThrow().revision());
     documents.replaceIfRevision(Document.of("d"), both.revision());
-    assertThrows(PreconditionFailedException.class, () -> documents.replaceIfRevision(Document.of("d"), both.revision()));
+    assertThrows(
+        PreconditionFailedException.class,
+        () -> documents.replaceIfRevision(Document.of("d"), both.revision()));
   }
 
   @Test
@@ -92,7 +96,9 @@ class RevisionsTest {
     assertEquals(List.of(), node.client().leases().list());
     // The remaining time also decreases while the cluster is idle.
     var remaining = kv.get("later").kv().orElseThrow().ttl().orElseThrow();
-    await().until(() -> kv.get("later").kv().orElseThrow().ttl().orElseThrow().compareTo(remaining) < 0);
+    await()
+        .until(
+            () -> kv.get("later").kv().orElseThrow().ttl().orElseThrow().compareTo(remaining) < 0);
   }
 
   @Test
@@ -109,20 +115,28 @@ class RevisionsTest {
       writer.kv().put("session", "v", PUT.withTtl(Duration.ofHours(1)));
       var seen = reader.kv().get("balance").kv().orElseThrow();
       var keepAlive = holder.leases().autoKeepAlive(holder.leases().grant(Duration.ofHours(1)));
-      var fencingToken = holder.kv().put("lock", "a", PUT.ifAbsent().withLease(keepAlive.lease().id())).revision();
+      var fencingToken =
+          holder.kv().put("lock", "a", PUT.ifAbsent().withLease(keepAlive.lease().id())).revision();
 
-      var point = new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
+      var point =
+          new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
       assertTrue(writer.admin().restore(point, _ -> {}).done());
 
-      var lost = assertThrows(ExecutionException.class, () -> keepAlive.completion().get(30, TimeUnit.SECONDS));
+      var lost =
+          assertThrows(
+              ExecutionException.class, () -> keepAlive.completion().get(30, TimeUnit.SECONDS));
       assertInstanceOf(NotFoundException.class, lost.getCause());
       assertThrows(WriteLostException.class, () -> writer.kv().put("balance", "20"));
       var rewritten = writer.kv().put("balance", "20");
       assertEquals(seen.version(), rewritten.version());
       assertTrue(rewritten.revision() > fencingToken);
 
-      assertThrows(RolledBackException.class, () -> reader.kv().put("balance", "160", PUT.ifVersion(seen.version())));
-      assertThrows(PreconditionFailedException.class, () -> reader.kv().put("balance", "160", PUT.ifUnchanged(seen)));
+      assertThrows(
+          RolledBackException.class,
+          () -> reader.kv().put("balance", "160", PUT.ifVersion(seen.version())));
+      assertThrows(
+          PreconditionFailedException.class,
+          () -> reader.kv().put("balance", "160", PUT.ifUnchanged(seen)));
       assertEquals("20", reader.kv().get("balance").valueString().orElseThrow());
       assertEquals("20", unaffected.kv().get("balance").valueString().orElseThrow());
 

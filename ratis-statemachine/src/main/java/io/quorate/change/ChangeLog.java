@@ -161,7 +161,10 @@ public final class ChangeLog {
   }
 
   public void delete(KeyValue record, boolean expired, Batch batch) {
-    add(Change.newBuilder().setDelete(KeyValueCodec.encode(record)).setExpired(expired), record.key().size(), batch);
+    add(
+        Change.newBuilder().setDelete(KeyValueCodec.encode(record)).setExpired(expired),
+        record.key().size(),
+        batch);
   }
 
   public void lease(long leaseId, long ttlMs, String kind, Batch batch) {
@@ -263,7 +266,12 @@ public final class ChangeLog {
    * @param sessionId the ID of the operation's session, or 0 if it has none
    */
   public void endOperation(
-      Batch batch, int operation, long revision, long sessionId, long sequence, @Nullable OperationResult result) {
+      Batch batch,
+      int operation,
+      long revision,
+      long sessionId,
+      long sequence,
+      @Nullable OperationResult result) {
     if (sessionId != 0 && pending.isEmpty()) {
       pending.add(Change.newBuilder());
     }
@@ -277,7 +285,7 @@ public final class ChangeLog {
               .setTimeMs(batch.timeMs())
               .setWallMs(batch.wallMs())
               .setOperation(operation)
-.setRevision(revision)
+              .setRevision(revision)
               .setSessionId(sessionId)
               .setSequence(sequence)
               .setLast(last);

@@ -12,7 +12,8 @@ package io.quorate.command;
  *     the result must not reveal it to the requester
  * @param revision the revision of the command, or 0 if it changed no key, document or collection
  */
-public record AppliedCommand(Result result, long index, boolean duplicate, String denied, long revision) {
+public record AppliedCommand(
+    Result result, long index, boolean duplicate, String denied, long revision) {
   public AppliedCommand(Result result, long index, boolean duplicate) {
     this(result, index, duplicate, 0);
   }

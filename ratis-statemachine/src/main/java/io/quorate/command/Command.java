@@ -29,7 +29,13 @@ public sealed interface Command {
    */
   default boolean isDataCommand() {
     return switch (this) {
-      case Operation _, ExpireLeases _, ExpireKeys _, ExpireSessions _, DeleteDropped _, DigestMark _ -> true;
+      case Operation _,
+          ExpireLeases _,
+          ExpireKeys _,
+          ExpireSessions _,
+          DeleteDropped _,
+          DigestMark _ ->
+          true;
       case RegisterNode _,
           ForgetNode _,
           RecordElection _,

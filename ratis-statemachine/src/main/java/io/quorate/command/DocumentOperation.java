@@ -55,7 +55,11 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return Math.max(precondition.minEntryVersion(), documents.isEmpty() || repeatedId(documents) != null ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
+      return Math.max(
+          precondition.minEntryVersion(),
+          documents.isEmpty() || repeatedId(documents) != null
+              ? Entry.FLEXIBLE_BATCHES
+              : Entry.DOCUMENTS);
     }
 
     private static @Nullable String repeatedId(List<Document> documents) {
@@ -117,7 +121,8 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return Math.max(precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
+      return Math.max(
+          precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     @Override

@@ -17,7 +17,12 @@ import java.util.List;
  * @param revisionBase a number that the revisions of this and all later entries exceed, or 0
  */
 public record Entry(
-    int version, long timeMs, long wallMs, List<ProposedCommand> commands, boolean tentative, long revisionBase) {
+    int version,
+    long timeMs,
+    long wallMs,
+    List<ProposedCommand> commands,
+    boolean tentative,
+    long revisionBase) {
   /**
    * The latest entry version. Increment it whenever an older release would compute a different
    * state from an entry. The semantics of existing versions must never change, because all nodes
@@ -101,7 +106,8 @@ public record Entry(
     }
     if (revisionBase < 0 || (revisionBase != 0 && version < REVISIONS)) {
       throw new InvalidCommandException(
-          "a log entry of version %d cannot have the revision base %d".formatted(version, revisionBase));
+          "a log entry of version %d cannot have the revision base %d"
+              .formatted(version, revisionBase));
     }
     commands = List.copyOf(commands);
     if (commands.size() > Limits.ENTRY_COMMANDS) {

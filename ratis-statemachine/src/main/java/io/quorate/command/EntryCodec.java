@@ -23,7 +23,7 @@ public final class EntryCodec {
             .setTimeMs(entry.timeMs())
             .setWallMs(entry.wallMs())
             .setTentative(entry.tentative())
-.setRevisionBase(entry.revisionBase());
+            .setRevisionBase(entry.revisionBase());
     for (ProposedCommand proposed : entry.commands()) {
       wire.addCommands(encode(proposed));
     }
@@ -71,7 +71,12 @@ public final class EntryCodec {
               requester(command)));
     }
     return new Entry(
-        wire.getVersion(), wire.getTimeMs(), wire.getWallMs(), commands, wire.getTentative(), wire.getRevisionBase());
+        wire.getVersion(),
+        wire.getTimeMs(),
+        wire.getWallMs(),
+        commands,
+        wire.getTentative(),
+        wire.getRevisionBase());
   }
 
   /** Returns {@link Entry#wallMs} of a valid serialized entry, without decoding its commands. */

@@ -41,7 +41,15 @@ public record KeyValue(
 
   public KeyValue withoutValue() {
     return new KeyValue(
-        key, Bytes.EMPTY, version, createIndex, modifyIndex, leaseId, revision, createRevision, ttlMs);
+        key,
+        Bytes.EMPTY,
+        version,
+        createIndex,
+        modifyIndex,
+        leaseId,
+        revision,
+        createRevision,
+        ttlMs);
   }
 
   public KeyValue withoutRevisions() {

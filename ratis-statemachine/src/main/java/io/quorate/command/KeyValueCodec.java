@@ -12,14 +12,14 @@ public final class KeyValueCodec {
     if (record.hasTtl()) {
       wire.setTtlMs(Math.max(0, record.ttlMs()));
     }
-    return wire
-        .setKey(wire(record.key()))
+    return wire.setKey(wire(record.key()))
         .setValue(wire(record.value()))
         .setVersion(record.version())
         .setCreateIndex(record.createIndex())
         .setModifyIndex(record.modifyIndex())
         .setLeaseId(record.leaseId())
-.setRevision(record.revision()).setCreateRevision(record.createRevision())
+        .setRevision(record.revision())
+        .setCreateRevision(record.createRevision())
         .build();
   }
 
@@ -30,7 +30,10 @@ public final class KeyValueCodec {
         wire.getVersion(),
         wire.getCreateIndex(),
         wire.getModifyIndex(),
-        wire.getLeaseId(), wire.getRevision(), wire.getCreateRevision(), wire.hasTtlMs() ? wire.getTtlMs() : KeyValue.NO_TTL);
+        wire.getLeaseId(),
+        wire.getRevision(),
+        wire.getCreateRevision(),
+        wire.hasTtlMs() ? wire.getTtlMs() : KeyValue.NO_TTL);
   }
 
   /** Wraps the bytes without copying them, which is safe because both types are immutable. */

@@ -13,8 +13,11 @@ public sealed interface KvOperation extends Command.Operation {
       case DeleteRange _ -> List.of();
       case Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise) ->
           Stream.concat(
-                  compares.stream().filter(compare -> compare.collection().isEmpty()).map(Compare::key),
-                  Stream.concat(then.stream(), otherwise.stream()).flatMap(step -> keysOf(step).stream()))
+                  compares.stream()
+                      .filter(compare -> compare.collection().isEmpty())
+                      .map(Compare::key),
+                  Stream.concat(then.stream(), otherwise.stream())
+                      .flatMap(step -> keysOf(step).stream()))
               .distinct()
               .toList();
     };
@@ -52,7 +55,13 @@ public sealed interface KvOperation extends Command.Operation {
    *
    * @param ttlMs the time after which the key expires, or 0 if it has no time to live
    */
-  record Put(Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious, long ttlMs)
+  record Put(
+      Bytes key,
+      Bytes value,
+      Precondition precondition,
+      long leaseId,
+      boolean returnPrevious,
+      long ttlMs)
       implements KvOperation, Step {
     public Put {
       Limits.checkKey(key);
@@ -63,12 +72,14 @@ public sealed interface KvOperation extends Command.Operation {
       if (ttlMs != 0) {
         checkTtl(ttlMs);
         if (leaseId != 0) {
-          throw new InvalidCommandException("a key can have a time to live or a lease, but not both");
+          throw new InvalidCommandException(
+              "a key can have a time to live or a lease, but not both");
         }
       }
     }
 
-    public Put(Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious) {
+    public Put(
+        Bytes key, Bytes value, Precondition precondition, long leaseId, boolean returnPrevious) {
       this(key, value, precondition, leaseId, returnPrevious, 0);
     }
 
@@ -79,7 +90,8 @@ public sealed interface KvOperation extends Command.Operation {
     static long checkTtl(long ttlMs) {
       if (ttlMs < 1 || ttlMs > Limits.KEY_TTL_MAX_MS) {
         throw new InvalidCommandException(
-            "time to live must be 1 ms to 10 years; found %s ms".formatted(Long.toUnsignedString(ttlMs)));
+            "time to live must be 1 ms to 10 years; found %s ms"
+                .formatted(Long.toUnsignedString(ttlMs)));
       }
       return ttlMs;
     }
@@ -110,7 +122,8 @@ public sealed interface KvOperation extends Command.Operation {
     }
 
     public Delete(Bytes key) {
-      this(key, Precondition.NONE, false); }
+      this(key, Precondition.NONE, false);
+    }
 
     @Override
     public int minEntryVersion() {
@@ -220,12 +233,10 @@ public sealed interface KvOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      int version =
-          compares.stream().mapToInt(Compare::minEntryVersion).reduce(1, Math::max);
+      int version = compares.stream().mapToInt(Compare::minEntryVersion).reduce(1, Math::max);
       return Stream.of(then, otherwise)
           .flatMap(List::stream)
-          .mapToInt(
-              step -> step instanceof Command operation ? operation.minEntryVersion() : 1)
+          .mapToInt(step -> step instanceof Command operation ? operation.minEntryVersion() : 1)
           .reduce(version, Math::max);
     }
   }

@@ -27,9 +27,9 @@ final class KvOperationCodec {
             .setLeaseId(put.leaseId())
             .setReturnPrevious(put.returnPrevious());
     if (put.ttlMs() != 0) {
- wire.setTtlMs(put.ttlMs());
- }
-if (!put.precondition().isNone()) {
+      wire.setTtlMs(put.ttlMs());
+    }
+    if (!put.precondition().isNone()) {
       wire.setPrecondition(precondition(put.precondition()));
     }
     return wire.build();
@@ -40,7 +40,9 @@ if (!put.precondition().isNone()) {
         bytes(wire.getKey()),
         bytes(wire.getValue()),
         precondition(wire.hasPrecondition(), wire.getPrecondition()),
-        wire.getLeaseId(), wire.getReturnPrevious(), wire.hasTtlMs() ? Put.checkTtl(wire.getTtlMs()) : 0);
+        wire.getLeaseId(),
+        wire.getReturnPrevious(),
+        wire.hasTtlMs() ? Put.checkTtl(wire.getTtlMs()) : 0);
   }
 
   static io.quorate.proto.v1.Delete encode(Delete delete) {
@@ -79,13 +81,14 @@ if (!put.precondition().isNone()) {
         .setAbsent(precondition.absent())
         .setVersion(precondition.version())
         .setCreateIndex(precondition.createIndex())
-.setRevision(precondition.revision())
+        .setRevision(precondition.revision())
         .build();
   }
 
   static Precondition precondition(boolean present, io.quorate.proto.v1.Precondition wire) {
     return present
-        ? new Precondition(wire.getAbsent(), wire.getVersion(), wire.getCreateIndex(), wire.getRevision())
+        ? new Precondition(
+            wire.getAbsent(), wire.getVersion(), wire.getCreateIndex(), wire.getRevision())
         : Precondition.NONE;
   }
 
@@ -158,8 +161,8 @@ if (!put.precondition().isNone()) {
       case CREATE_INDEX -> wire.setCreateIndex(compare.number());
       case MODIFY_INDEX -> wire.setModifyIndex(compare.number());
       case REVISION -> wire.setRevision(compare.number());
-case CREATE_REVISION -> wire.setCreateRevision(compare.number());
-case LEASE -> wire.setLeaseId(compare.number());
+      case CREATE_REVISION -> wire.setCreateRevision(compare.number());
+      case LEASE -> wire.setLeaseId(compare.number());
       case EXISTS -> wire.setExists(compare.number() != 0);
       case VALUE -> wire.setValue(wire(compare.requiredValue()));
     }
@@ -191,8 +194,9 @@ case LEASE -> wire.setLeaseId(compare.number());
           compare(collection, wire, Compare.Target.EXISTS, wire.getExists() ? 1 : 0, null);
       case VALUE -> compare(collection, wire, Compare.Target.VALUE, 0, bytes(wire.getValue()));
       case REVISION -> compare(collection, wire, Compare.Target.REVISION, wire.getRevision(), null);
-case CREATE_REVISION -> compare(collection, wire, Compare.Target.CREATE_REVISION, wire.getCreateRevision(), null);
-case DOCUMENT, TARGET_NOT_SET ->
+      case CREATE_REVISION ->
+          compare(collection, wire, Compare.Target.CREATE_REVISION, wire.getCreateRevision(), null);
+      case DOCUMENT, TARGET_NOT_SET ->
           throw new InvalidCommandException(
               "compare has no target, or has a target that this version does not support");
     };

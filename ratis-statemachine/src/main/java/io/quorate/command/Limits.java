@@ -68,6 +68,7 @@ public final class Limits {
 
   public static final long LEASE_TTL_MIN_MS = 1_000;
   public static final long LEASE_TTL_MAX_MS = 31L * 24 * 3600 * 1000;
+
   /** The maximum time to live of a key, which is 10 years. */
   public static final long KEY_TTL_MAX_MS = 3653L * 24 * 3600 * 1000;
 

@@ -15,10 +15,13 @@ public record Precondition(boolean absent, long version, long createIndex, long 
   public static final Precondition ABSENT = new Precondition(true, 0, 0);
 
   public Precondition {
-    if (version < 0 || createIndex < 0 || revision < 0 || (absent && (version != 0 || createIndex != 0 || revision != 0))) {
+    if (version < 0
+        || createIndex < 0
+        || revision < 0
+        || (absent && (version != 0 || createIndex != 0 || revision != 0))) {
       throw new InvalidCommandException(
           "invalid precondition: specify either absent, or a positive revision, version or"
- + " create index");
+              + " create index");
     }
   }
 
@@ -35,15 +38,15 @@ public record Precondition(boolean absent, long version, long createIndex, long 
   }
 
   /**
-   * Returns whether a key or document with the given version, create index and revision satisfies this
- * precondition. All are 0 if it does not exist.
+   * Returns whether a key or document with the given version, create index and revision satisfies
+   * this precondition. All are 0 if it does not exist.
    */
   public boolean isSatisfiedBy(long actualVersion, long actualCreateIndex, long actualRevision) {
     return absent
         ? actualVersion == 0
         : (version == 0 || version == actualVersion)
             && (createIndex == 0 || createIndex == actualCreateIndex)
- && (revision == 0 || revision == actualRevision);
+            && (revision == 0 || revision == actualRevision);
   }
 
   /**
@@ -56,7 +59,8 @@ public record Precondition(boolean absent, long version, long createIndex, long 
    * @param actualRevision the actual revision, or 0 if the key or document does not exist or the
    *     log has no revisions yet
    */
-  public Result rejection(String subject, long actualVersion, long actualCreateIndex, long actualRevision) {
+  public Result rejection(
+      String subject, long actualVersion, long actualCreateIndex, long actualRevision) {
     String found =
         actualVersion == 0
             ? "it is absent"
@@ -73,7 +77,9 @@ public record Precondition(boolean absent, long version, long createIndex, long 
     }
     return new Result.Rejected(
         Result.Reason.PRECONDITION_FAILED,
-        "expected " + subject + " " + expected + "; " + found, actualVersion, actualRevision);
+        "expected " + subject + " " + expected + "; " + found,
+        actualVersion,
+        actualRevision);
   }
 
   public boolean isNone() {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Result {
 
   /** The result of a put. The create revision is 0 if the log has no revisions yet. */
-  record PutDone(long version, long createIndex, long createRevision, @Nullable KeyValue previous) implements Result {}
+  record PutDone(long version, long createIndex, long createRevision, @Nullable KeyValue previous)
+      implements Result {}
 
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
 
@@ -36,9 +37,11 @@ public sealed interface Result {
 
   /**
    * The answer to a client's query about whether an earlier operation took effect. If that
-   * operation was applied, {@code result}, {@code index} and {@code revision} are its original result, log index and revision.
+   * operation was applied, {@code result}, {@code index} and {@code revision} are its original
+   * result, log index and revision.
    */
-  record Resolved(boolean applied, @Nullable Result result, long index, long revision) implements Result {}
+  record Resolved(boolean applied, @Nullable Result result, long index, long revision)
+      implements Result {}
 
   /**
    * The result of creating or dropping a collection, including the collection's create index and
@@ -69,7 +72,8 @@ public sealed interface Result {
    * session and in the change log, which makes its message replicated state. Replaying an old log
    * must produce the same bytes, so the wording of such messages must not change.
    */
-  record Rejected(Reason reason, String message, long currentVersion, long currentRevision) implements Result {
+  record Rejected(Reason reason, String message, long currentVersion, long currentRevision)
+      implements Result {
     /**
      * The result of a command that was skipped because earlier commands in the same log entry
      * reached the entry's work limit. The command had no effect, and this result is not recorded
@@ -78,7 +82,8 @@ public sealed interface Result {
     public static final Rejected DEFERRED =
         new Rejected(
             Reason.OVERLOADED,
-            "earlier operations used up the work budget of the log entry; retry", 0);
+            "earlier operations used up the work budget of the log entry; retry",
+            0);
 
     public Rejected(Reason reason, String message, long currentVersion) {
       this(reason, message, currentVersion, 0);

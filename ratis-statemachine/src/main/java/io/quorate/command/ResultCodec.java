@@ -27,8 +27,16 @@ public final class ResultCodec {
   private static OperationResult encode(Result result, long revision) {
     var wire = OperationResult.newBuilder().setRevision(revision);
     switch (result) {
-      case Result.PutDone(long version, long createIndex, long createRevision, KeyValue previous) -> {
-        var put = PutResult.newBuilder().setVersion(version).setCreateIndex(createIndex).setCreateRevision(createRevision);
+      case Result.PutDone(
+              long version,
+              long createIndex,
+              long createRevision,
+              KeyValue previous) -> {
+        var put =
+            PutResult.newBuilder()
+                .setVersion(version)
+                .setCreateIndex(createIndex)
+                .setCreateRevision(createRevision);
         if (previous != null) {
           put.setPrevious(KeyValueCodec.encode(previous));
         }
@@ -72,11 +80,16 @@ public final class ResultCodec {
           resolve.setResult(encode(inner, innerRevision));
         }
       }
-      case Result.Rejected(Result.Reason reason, String message, long currentVersion, long currentRevision) ->
+      case Result.Rejected(
+              Result.Reason reason,
+              String message,
+              long currentVersion,
+              long currentRevision) ->
           wire.getRejectedBuilder()
               .setCode(code(reason))
               .setMessage(message)
-              .setCurrentVersion(currentVersion).setCurrentRevision(currentRevision);
+              .setCurrentVersion(currentVersion)
+              .setCurrentRevision(currentRevision);
       case Result.CollectionDone(Collection collection) ->
           wire.getCollectionBuilder().setCollection(collection);
       case Result.DocumentsPut(List<Long> versions, List<Long> createIndexes) ->
@@ -94,7 +107,8 @@ public final class ResultCodec {
         var put = wire.getPut();
         yield new Result.PutDone(
             put.getVersion(),
-            put.getCreateIndex(),put.getCreateRevision(),
+            put.getCreateIndex(),
+            put.getCreateRevision(),
             put.hasPrevious() ? KeyValueCodec.decode(put.getPrevious()) : null);
       }
       case DELETE -> {
@@ -132,7 +146,8 @@ public final class ResultCodec {
         yield new Result.Resolved(
             resolve.getApplied(),
             resolve.hasResult() ? decode(resolve.getResult()) : null,
-            resolve.getIndex(), resolve.getResult().getRevision());
+            resolve.getIndex(),
+            resolve.getResult().getRevision());
       }
       case GET ->
           new Result.Found(
@@ -140,7 +155,10 @@ public final class ResultCodec {
       case REJECTED -> {
         var rejected = wire.getRejected();
         yield new Result.Rejected(
-            reason(rejected.getCode()), rejected.getMessage(), rejected.getCurrentVersion(), rejected.getCurrentRevision());
+            reason(rejected.getCode()),
+            rejected.getMessage(),
+            rejected.getCurrentVersion(),
+            rejected.getCurrentRevision());
       }
       case COLLECTION -> new Result.CollectionDone(wire.getCollection().getCollection());
       case PUT_DOCUMENTS ->

@@ -220,7 +220,8 @@ final class CommandApplier {
       OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
-      changes.endOperation(batch, ordinal, applied.revision(), proposed.sessionId(), proposed.sequence(), recorded);
+      changes.endOperation(
+          batch, ordinal, applied.revision(), proposed.sessionId(), proposed.sequence(), recorded);
       return applied;
     }
 

@@ -119,7 +119,9 @@ final class TransactionApplier {
               compare,
               document.getVersion(),
               document.getCreateIndex(),
-              document.getModifyIndex(),document.getRevision(), document.getCreateRevision(),
+              document.getModifyIndex(),
+              document.getRevision(),
+              document.getCreateRevision(),
               0);
     }
     KeyValue record = kv.get(compare.key());
@@ -133,7 +135,9 @@ final class TransactionApplier {
             compare,
             record.version(),
             record.createIndex(),
-            record.modifyIndex(),record.revision(), record.createRevision(),
+            record.modifyIndex(),
+            record.revision(),
+            record.createRevision(),
             record.leaseId());
   }
 
@@ -142,15 +146,21 @@ final class TransactionApplier {
    * exist.
    */
   private static boolean isSatisfied(
-      Compare compare, long version, long createIndex, long modifyIndex, long revision, long createRevision, long leaseId) {
+      Compare compare,
+      long version,
+      long createIndex,
+      long modifyIndex,
+      long revision,
+      long createRevision,
+      long leaseId) {
     long found =
         switch (compare.target()) {
           case VERSION -> version;
           case CREATE_INDEX -> createIndex;
           case MODIFY_INDEX -> modifyIndex;
           case REVISION -> revision;
-case CREATE_REVISION -> createRevision;
-case LEASE -> leaseId;
+          case CREATE_REVISION -> createRevision;
+          case LEASE -> leaseId;
           case EXISTS -> version == 0 ? 0 : 1;
           case VALUE -> throw new IllegalArgumentException("a value is not a number");
         };

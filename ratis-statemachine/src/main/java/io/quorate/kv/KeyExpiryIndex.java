@@ -47,7 +47,9 @@ public final class KeyExpiryIndex {
     if (record.hasTtl()) {
       Bytes key = indexKey(record, batch);
       batch.delete(
-          ColumnFamily.LEASE, key, batch.hasher().compute(ColumnFamily.LEASE, key, Bytes.EMPTY.array()));
+          ColumnFamily.LEASE,
+          key,
+          batch.hasher().compute(ColumnFamily.LEASE, key, Bytes.EMPTY.array()));
     }
   }
 
@@ -86,7 +88,10 @@ public final class KeyExpiryIndex {
   /** Stores the lower bound. Must be called after the entry's last command. */
   public void endEntry(Batch batch) {
     if (nextMs != storedNextMs) {
-      batch.put(ColumnFamily.META, Keyspace.NEXT_KEY_EXPIRY_KEY, Bytes.wrap(BigEndianLongs.bytes(nextMs)));
+      batch.put(
+          ColumnFamily.META,
+          Keyspace.NEXT_KEY_EXPIRY_KEY,
+          Bytes.wrap(BigEndianLongs.bytes(nextMs)));
       storedNextMs = nextMs;
     }
   }

@@ -102,7 +102,10 @@ public final class KvHeaderCache {
     int slot = slotOf(key, hash);
     if (record != null && key.size() <= MAX_KEY_BYTES) {
       // A record without revisions can be shorter than the space for the header.
-      byte[] header = record.size() < KvRecord.HEADER ? Arrays.copyOf(record.array(), KvRecord.HEADER) : record.array();
+      byte[] header =
+          record.size() < KvRecord.HEADER
+              ? Arrays.copyOf(record.array(), KvRecord.HEADER)
+              : record.array();
       store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), header, 0);
     } else if (slot >= 0) {
       tags[slot] = 0;

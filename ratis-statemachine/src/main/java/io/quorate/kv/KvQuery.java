@@ -62,7 +62,8 @@ public final class KvQuery {
   }
 
   /** Reads one key from a snapshot at the given log index, using the read cache. */
-  public static Optional<KeyValue> get(Snapshot state, long index, long timeMs, KvCache cache, Bytes key) {
+  public static Optional<KeyValue> get(
+      Snapshot state, long index, long timeMs, KvCache cache, Bytes key) {
     state.checkOpen();
     Bytes record = cache.find(key, index);
     if (record == null) {
@@ -74,14 +75,17 @@ public final class KvQuery {
     return decodeIfPresent(key, record, timeMs);
   }
 
-  private static Optional<KeyValue> decodeIfPresent(Bytes key, @Nullable Bytes stored, long timeMs) {
+  private static Optional<KeyValue> decodeIfPresent(
+      Bytes key, @Nullable Bytes stored, long timeMs) {
     return stored == null ? Optional.empty() : Optional.of(KvRecord.decode(key, stored, timeMs));
   }
 
   /** Returns the record of a key with its value left empty. */
   static Optional<KeyValue> header(StateReader state, long timeMs, Bytes key) {
     Bytes stored = state.get(ColumnFamily.KV, key);
-    return stored == null ? Optional.empty() : Optional.of(KvRecord.withoutValue(key, stored, timeMs));
+    return stored == null
+        ? Optional.empty()
+        : Optional.of(KvRecord.withoutValue(key, stored, timeMs));
   }
 
   /**
@@ -93,8 +97,15 @@ public final class KvQuery {
    * @param keysOnly whether to return the records with empty values
    */
   public static RangeScanPage scan(
-      StateReader state, long timeMs, Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    var slice = new Slice(state, timeMs, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
+      StateReader state,
+      long timeMs,
+      Bytes start,
+      Bytes end,
+      int limit,
+      long byteBudget,
+      boolean keysOnly) {
+    var slice =
+        new Slice(state, timeMs, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
     state.scan(ColumnFamily.KV, start, end, slice);
     return new RangeScanPage(slice.records, slice.resume);
   }
@@ -104,7 +115,7 @@ public final class KvQuery {
     private static final int RECORD_OVERHEAD = 256;
 
     private final StateReader state;
-private final long timeMs;
+    private final long timeMs;
     private final int limit;
     private final boolean keysOnly;
     private long bytesLeft;
@@ -113,7 +124,7 @@ private final long timeMs;
 
     Slice(StateReader state, long timeMs, int limit, long byteBudget, boolean keysOnly) {
       this.state = state;
-this.timeMs = timeMs;
+      this.timeMs = timeMs;
       this.limit = limit;
       this.bytesLeft = byteBudget;
       this.keysOnly = keysOnly;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvTable {
   private final Batch batch;
   private final KvHeaderCache headers;
-private final KeyExpiryIndex expiries;
+  private final KeyExpiryIndex expiries;
   private final KvChangeListener effects;
 
   private final DeletedRecordVersions deletedVersions;
@@ -38,10 +38,11 @@ private final KeyExpiryIndex expiries;
    *
    * @param headers the header cache, which the caller must update at the end of the entry
    */
-  public KvTable(Batch batch, KvHeaderCache headers, KeyExpiryIndex expiries, KvChangeListener effects) {
+  public KvTable(
+      Batch batch, KvHeaderCache headers, KeyExpiryIndex expiries, KvChangeListener effects) {
     this.batch = batch;
     this.headers = headers;
-this.expiries = expiries;
+    this.expiries = expiries;
     this.effects = effects;
     this.deletedVersions = new DeletedRecordVersions(batch);
   }
@@ -62,7 +63,10 @@ this.expiries = expiries;
             1 + (old == null ? deletedVersions.of(put.key()) : old.version()),
             old == null ? batch.index() : old.createIndex(),
             batch.index(),
-            put.leaseId(), batch.revision(), old == null ? batch.revision() : old.createRevision(), put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs());
+            put.leaseId(),
+            batch.revision(),
+            old == null ? batch.revision() : old.createRevision(),
+            put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs());
     batch.put(ColumnFamily.KV, put.key(), KvRecord.encode(record, batch.timeMs(), batch.hasher()));
     if (old != null) {
       expiries.remove(old, batch);
@@ -70,7 +74,10 @@ this.expiries = expiries;
     expiries.add(record, batch);
     effects.put(record, old == null ? 0 : old.leaseId());
     return new Result.PutDone(
-        record.version(), record.createIndex(), record.createRevision(), put.returnPrevious() ? old : null);
+        record.version(),
+        record.createIndex(),
+        record.createRevision(),
+        put.returnPrevious() ? old : null);
   }
 
   public Result delete(KvOperation.Delete delete) {
@@ -82,7 +89,7 @@ this.expiries = expiries;
       return new Result.Deleted(false, null);
     }
     remove(old, false);
- return new Result.Deleted(true, delete.returnPrevious() ? old : null);
+    return new Result.Deleted(true, delete.returnPrevious() ? old : null);
   }
 
   /**
@@ -111,7 +118,8 @@ this.expiries = expiries;
   /** Deletes expired keys, earliest first, up to the command's limit and the work limit. */
   public Result expire(Command.ExpireKeys command) {
     for (Bytes key : expiries.due(command.limit(), batch)) {
-      KeyValue old = Objects.requireNonNull(withoutValue(key), "expiry index refers to a missing key");
+      KeyValue old =
+          Objects.requireNonNull(withoutValue(key), "expiry index refers to a missing key");
       if (batch.budget().isExhausted()) {
         expiries.postpone(old, batch);
         break;

@@ -45,7 +45,8 @@ public final class LeaseTable {
       return new Result.Rejected(
           Result.Reason.ALREADY_EXISTS, "lease " + id + " exists already", 0);
     }
-    var lease = new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), Lease.State.ACTIVE, 0, owner);
+    var lease =
+        new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), Lease.State.ACTIVE, 0, owner);
     batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
     effects.changed(id, grant.ttlMs(), "granted");
@@ -68,7 +69,9 @@ public final class LeaseTable {
     effects.changed(lease.id(), lease.ttlMs(), "revoked");
     // One log entry deletes only a limited number of keys. Mark the lease as expired, so that
     // later ExpireLeases commands delete the rest.
-    lease = moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs())).withState(batch.revision() == 0 ? Lease.State.EXPIRED : Lease.State.REVOKED);
+    lease =
+        moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs()))
+            .withState(batch.revision() == 0 ? Lease.State.EXPIRED : Lease.State.REVOKED);
     write(lease);
     return deleteKeys(lease, Limits.KEYS_PER_CHUNK);
   }

@@ -152,7 +152,8 @@ class FormatTest {
       assertEquals(STATE_AT, engine.revision());
       var swap =
           ProposedCommand.of(
-              new KvOperation.Put(old.key(), Bytes.utf8("new"), Precondition.revision(old.revision()), 0, false));
+              new KvOperation.Put(
+                  old.key(), Bytes.utf8("new"), Precondition.revision(old.revision()), 0, false));
       var results = engine.apply(4, 121, new Entry(engine.timeMs(), 0, List.of(swap, swap)));
       assertEquals(122, results.getFirst().revision());
       assertEquals(Result.Reason.PRECONDITION_FAILED, Driver.reason(results.getLast().result()));

@@ -49,7 +49,8 @@ class KvTest extends EngineFixture {
         "expected key key version 7; it has version 1, created at index 1", rejected.message());
     var again = new KvOperation.Put(KEY, Bytes.EMPTY, new Precondition(false, 1, 1), 0, true);
     assertEquals(
-        new Result.PutDone(2, 1, 2, new KeyValue(KEY, Bytes.utf8("v"), 1, 1, 1, 0, 2, 2, KeyValue.NO_TTL)),
+        new Result.PutDone(
+            2, 1, 2, new KeyValue(KEY, Bytes.utf8("v"), 1, 1, 1, 0, 2, 2, KeyValue.NO_TTL)),
         driver.run(again));
   }
 

@@ -31,7 +31,7 @@ final class Model {
   TreeMap<Bytes, Long> deletedInEntry = new TreeMap<>();
   final TreeMap<Long, Lease> leases = new TreeMap<>();
   final TreeMap<Long, Session> sessions = new TreeMap<>();
-  
+
   /** The last revision, or 0 before the first entry that has revisions. */
   long revision;
 
@@ -170,7 +170,8 @@ final class Model {
 
   private AppliedCommand run(ProposedCommand proposed, int ordinal) {
     if (proposed.command() instanceof KvOperation operation
-        && keys.values().removeIf(record -> record.ttlMs() <= 0 && operation.keys().contains(record.key()))) {
+        && keys.values()
+            .removeIf(record -> record.ttlMs() <= 0 && operation.keys().contains(record.key()))) {
       revision++;
     }
     changed = false;
@@ -278,7 +279,18 @@ final class Model {
     long next = revision == 0 ? 0 : revision + 1;
     long createRevision = old == null ? next : old.createRevision();
     long ttlMs = put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs();
-    keys.put(put.key(), new KeyValue(put.key(), put.value(), version, created, index, put.leaseId(), next, createRevision, ttlMs));
+    keys.put(
+        put.key(),
+        new KeyValue(
+            put.key(),
+            put.value(),
+            version,
+            created,
+            index,
+            put.leaseId(),
+            next,
+            createRevision,
+            ttlMs));
     changed = true;
     return new Result.PutDone(version, created, createRevision, put.returnPrevious() ? old : null);
   }
@@ -352,8 +364,8 @@ final class Model {
               case CREATE_INDEX -> record.createIndex();
               case MODIFY_INDEX -> record.modifyIndex();
               case REVISION -> record.revision();
-case CREATE_REVISION -> record.createRevision();
-case LEASE -> record.leaseId();
+              case CREATE_REVISION -> record.createRevision();
+              case LEASE -> record.leaseId();
               case EXISTS, VALUE -> 1;
             };
     return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
@@ -377,7 +389,7 @@ case LEASE -> record.leaseId();
     }
     return List.of(0L, old.version()).contains(precondition.version())
         && List.of(0L, old.createIndex()).contains(precondition.createIndex())
- && List.of(0L, old.revision()).contains(precondition.revision());
+        && List.of(0L, old.revision()).contains(precondition.revision());
   }
 
   private Result resolve(SessionOperation.Resolve resolve, ProposedCommand proposed) {

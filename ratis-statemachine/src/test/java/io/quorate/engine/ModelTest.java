@@ -55,7 +55,9 @@ class ModelTest {
   }
 
   private static Entry settings() {
-    return new Entry(1, 1_000,
+    return new Entry(
+        1,
+        1_000,
         1_000,
         List.of(ProposedCommand.of(new Command.Configure(500, 0, 0, TTL_MS, MAX_RESULTS, 0))));
   }
@@ -97,16 +99,23 @@ class ModelTest {
         applied.result() instanceof Result.Rejected rejected
             && rejected.reason() == Result.Reason.ABANDONED;
     return new AppliedCommand(
-        normalize(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate(), applied.revision());
+        normalize(applied.result()),
+        abandoned ? -1 : applied.index(),
+        applied.duplicate(),
+        applied.revision());
   }
 
   private static Result normalize(Result result) {
     return switch (result) {
       case Result.Rejected rejected ->
-          new Result.Rejected(rejected.reason(), "", rejected.currentVersion(), rejected.currentRevision());
+          new Result.Rejected(
+              rejected.reason(), "", rejected.currentVersion(), rejected.currentRevision());
       case Result.Resolved resolved ->
           new Result.Resolved(
-              resolved.applied(), normalizeOrNull(resolved.result()), resolved.index(), resolved.revision());
+              resolved.applied(),
+              normalizeOrNull(resolved.result()),
+              resolved.index(),
+              resolved.revision());
       default -> result;
     };
   }

@@ -158,7 +158,8 @@ final class RandomEntries {
 
   private KvOperation.Put put(Precondition precondition) {
     if (isUpgraded() && random.nextInt(4) == 0) {
-      return new KvOperation.Put(key(), value(), precondition, 0, random.nextBoolean(), 1 + random.nextInt(1_000));
+      return new KvOperation.Put(
+          key(), value(), precondition, 0, random.nextBoolean(), 1 + random.nextInt(1_000));
     }
     return new KvOperation.Put(
         key(), value(), precondition, random.nextInt(4) == 0 ? lease() : 0, random.nextInt(4) == 0);
@@ -213,7 +214,7 @@ final class RandomEntries {
       case 1 -> Precondition.version(1 + random.nextInt(4));
       case 2 -> new Precondition(false, random.nextInt(3), 1 + random.nextInt(40));
       case 3 -> isUpgraded() ? Precondition.revision(revision()) : Precondition.NONE;
-default -> Precondition.NONE;
+      default -> Precondition.NONE;
     };
   }
 

@@ -50,7 +50,9 @@ class RevisionTest extends EngineFixture {
   }
 
   private List<Long> revisions(long term, Entry entry) {
-    return driver.engine.apply(term, ++driver.index, entry).stream().map(AppliedCommand::revision).toList();
+    return driver.engine.apply(term, ++driver.index, entry).stream()
+        .map(AppliedCommand::revision)
+        .toList();
   }
 
   private List<Long> revisions(Command... commands) {
@@ -62,7 +64,8 @@ class RevisionTest extends EngineFixture {
   }
 
   private static DocumentOperation.Put putDocument(Precondition precondition) {
-    return new DocumentOperation.Put("c", List.of(Document.newBuilder().setId("d").build()), precondition);
+    return new DocumentOperation.Put(
+        "c", List.of(Document.newBuilder().setId("d").build()), precondition);
   }
 
   private Optional<KeyValue> get() {
@@ -73,7 +76,8 @@ class RevisionTest extends EngineFixture {
 
   private Document document() {
     try (StateView view = driver.engine.view()) {
-      return view.documents(GetDocuments.newBuilder().setCollection("c").addIds("d").build()).getDocuments(0);
+      return view.documents(GetDocuments.newBuilder().setCollection("c").addIds("d").build())
+          .getDocuments(0);
     }
   }
 
@@ -87,7 +91,9 @@ class RevisionTest extends EngineFixture {
   @Test
   void eachOperationThatChangesDataTakesTheNextRevision() {
     var delete = new KvOperation.Delete(KEY);
-    var both = new KvOperation.Transaction(List.of(), List.of(PUT, putDocument(Precondition.NONE)), List.of());
+    var both =
+        new KvOperation.Transaction(
+            List.of(), List.of(PUT, putDocument(Precondition.NONE)), List.of());
     assertEquals(
         List.of(2L, 3L, 0L, 0L, 0L, 4L, 5L),
         revisions(PUT, delete, delete, new LeaseOperation.Grant(1, 1_000), both, CREATE, both));
@@ -101,13 +107,17 @@ class RevisionTest extends EngineFixture {
 
   @Test
   void documentsAreComparedByRevision() {
-    revisions(1, new Entry(Entry.REVISIONS - 1, 1, 1, proposed(CREATE, putDocument(Precondition.NONE))));
+    revisions(
+        1, new Entry(Entry.REVISIONS - 1, 1, 1, proposed(CREATE, putDocument(Precondition.NONE))));
     assertEquals(1, document().getRevision());
     var swap = putDocument(Precondition.revision(1));
     assertEquals(List.of(3L, 0L), revisions(swap, swap));
     assertEquals(1, document().getCreateRevision());
-    var compare = new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 3, null);
-    var guarded = new KvOperation.Transaction(List.of(compare), List.of(putDocument(Precondition.NONE)), List.of());
+    var compare =
+        new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 3, null);
+    var guarded =
+        new KvOperation.Transaction(
+            List.of(compare), List.of(putDocument(Precondition.NONE)), List.of());
     assertEquals(List.of(4L, 0L), revisions(guarded, guarded));
     assertEquals(4, ((Result.Rejected) driver.run(swap)).currentRevision());
   }
@@ -123,7 +133,8 @@ class RevisionTest extends EngineFixture {
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
-    assertEquals(List.of(base + 2), revisions(EPOCH_2 + 1, new Entry(1, WALL_MS + 9, proposed(PUT))));
+    assertEquals(
+        List.of(base + 2), revisions(EPOCH_2 + 1, new Entry(1, WALL_MS + 9, proposed(PUT))));
   }
 
   @Test
@@ -140,7 +151,8 @@ class RevisionTest extends EngineFixture {
   void jumpsInARestoredClusterAndKeepsTimesToLive(@TempDir Path copies) {
     revisions(putWithTtl(KEY, 10));
     Checkpoint backup = driver.engine.checkpoint(copies.resolve("backup"));
-    Checkpoint initial = ClusterStateReset.begin(backup.directory(), copies.resolve("initial"), Bytes.utf8("{}"));
+    Checkpoint initial =
+        ClusterStateReset.begin(backup.directory(), copies.resolve("initial"), Bytes.utf8("{}"));
     new StateDirectory(copies.resolve("state")).install(initial);
     try (Engine engine = Engine.open(copies.resolve("state"), StoreOptions.SMALL)) {
       var expire = new Entry(driver.timeMs + 10, WALL_MS, proposed(new Command.ExpireKeys(1)));
@@ -200,8 +212,11 @@ class RevisionTest extends EngineFixture {
   void aWriteExpiresItsKeyFirst() {
     revisions(putWithTtl(KEY, 5));
     driver.timeMs += 5;
-    assertEquals(List.of(4L), revisions(new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false)));
-    assertEquals(new KeyValue(KEY, Bytes.EMPTY, 1, 2, 2, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
+    assertEquals(
+        List.of(4L),
+        revisions(new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false)));
+    assertEquals(
+        new KeyValue(KEY, Bytes.EMPTY, 1, 2, 2, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
     Change expiry = changes().get(1);
     assertTrue(expiry.getExpired() && expiry.getLast());
     assertEquals(3, expiry.getRevision());
@@ -236,6 +251,9 @@ class RevisionTest extends EngineFixture {
     assertEquals(1_002, changes().stream().filter(Change::hasDelete).count());
     assertEquals(
         List.of("expires"),
-        changes().stream().filter(Change::getExpired).map(change -> change.getDelete().getKey().toStringUtf8()).toList());
+        changes().stream()
+            .filter(Change::getExpired)
+            .map(change -> change.getDelete().getKey().toStringUtf8())
+            .toList());
   }
 }

@@ -63,7 +63,9 @@ class SessionTest extends EngineFixture {
         driver.entry(
             new ProposedCommand(session, 1, 0, PUT), new ProposedCommand(session, 1, 0, PUT));
     assertEquals(
-        new AppliedCommand(results.get(0).result(), results.get(0).index(), true, results.get(0).revision()), results.get(1));
+        new AppliedCommand(
+            results.get(0).result(), results.get(0).index(), true, results.get(0).revision()),
+        results.get(1));
   }
 
   @Test
@@ -255,7 +257,8 @@ class SessionTest extends EngineFixture {
     var resolve = ProposedCommand.of(new SessionOperation.Resolve(session, 1));
     var results = driver.entry(new ProposedCommand(session, 1, 0, PUT), resolve);
     assertEquals(
-        new Result.Resolved(true, results.get(0).result(), results.get(0).index(), results.get(0).revision()),
+        new Result.Resolved(
+            true, results.get(0).result(), results.get(0).index(), results.get(0).revision()),
         results.get(1).result());
     results =
         driver.entry(

@@ -106,8 +106,8 @@ final class ByteEncodingOptions {
   }
 
   /**
-   * Returns a key-value pair as JSON, including its version, revisions, lease, time to live, and the log indexes at
-   * which it was created and last modified.
+   * Returns a key-value pair as JSON, including its version, revisions, lease, time to live, and
+   * the log indexes at which it was created and last modified.
    */
   Json.Fields record(KeyValue kv, boolean keysOnly) {
     var fields = addKey(Json.fields(), kv.key());

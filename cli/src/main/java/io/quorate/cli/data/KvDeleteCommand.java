@@ -39,7 +39,10 @@ final class KvDeleteCommand extends ClientCommand {
   @Option(names = "--yes", description = "With --all, skips the confirmation prompt.")
   private boolean yes;
 
-  @Option(names = "--if-revision", paramLabel = "N", description = "Deletes the key only if it has this revision.")
+  @Option(
+      names = "--if-revision",
+      paramLabel = "N",
+      description = "Deletes the key only if it has this revision.")
   private @Nullable Long revision;
 
   @Option(
@@ -57,7 +60,8 @@ final class KvDeleteCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) throws IOException {
     if ((prefix || all) && (revision != null || version != null || previous)) {
-      throw usage("--prefix and --all cannot be combined with --if-revision, --if-version or --previous");
+      throw usage(
+          "--prefix and --all cannot be combined with --if-revision, --if-version or --previous");
     }
     var kv = write.applyTo(client.kv());
     if (all) {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
       "`kv import` reads the output back byte for byte. Revisions, versions, leases and times to"
- + " live are not exported."
+          + " live are not exported."
     },
     footer = {
       "",
@@ -73,7 +73,10 @@ final class KvExportCommand extends ClientCommand {
     }
     output().note("exported " + PluralFormatter.of(count, "key"));
     if (expiring > 0) {
-      output().note(PluralFormatter.of(expiring, "key", "has", "have") + " a time to live, which `kv import` does not restore");
+      output()
+          .note(
+              PluralFormatter.of(expiring, "key", "has", "have")
+                  + " a time to live, which `kv import` does not restore");
     }
     return ExitCode.OK;
   }

@@ -83,7 +83,10 @@ final class KvPutCommand extends ClientCommand {
   }
 
   static final class Condition {
-    @Option(names = "--if-revision", paramLabel = "N", description = "Writes only if the key has this revision.")
+    @Option(
+        names = "--if-revision",
+        paramLabel = "N",
+        description = "Writes only if the key has this revision.")
     private @Nullable Long revision;
 
     @Option(
@@ -110,7 +113,9 @@ final class KvPutCommand extends ClientCommand {
       fields.add("version", result.tentative() ? null : result.version());
       WriteOptions.add(fields, result.write())
           .add("create_index", result.tentative() ? null : result.createIndex())
-.add("create_revision", result.tentative() ? null : Long.toString(result.createRevision()));
+          .add(
+              "create_revision",
+              result.tentative() ? null : Long.toString(result.createRevision()));
       if (result.tentative()) fields.add("tentative", true);
       result.previous().ifPresent(kv -> fields.add("previous", encoding.record(kv, false)));
       output().document(fields);
@@ -121,7 +126,14 @@ final class KvPutCommand extends ClientCommand {
                   + WriteOptions.text(result.write())
                   + "; not yet replicated to a majority, so a failover can lose it");
     } else {
-      output().line("version " + result.version() + ", revision " + result.revision() + ", " + WriteOptions.text(result.write()));
+      output()
+          .line(
+              "version "
+                  + result.version()
+                  + ", revision "
+                  + result.revision()
+                  + ", "
+                  + WriteOptions.text(result.write()));
       result
           .previous()
           .ifPresent(

@@ -70,9 +70,12 @@ final class TransactionJsonParser {
             bytes("key", key),
             List.of(
                 new Field("collection", () -> set(collection, input::string)),
-                new Field("revision", () -> set(operand, () -> new Operand.Revision(input.revision()))),
-new Field("create_revision", () -> set(operand, () -> new Operand.CreateRevision(input.revision()))),
-new Field("version", () -> set(operand, () -> new Operand.Version(input.number()))),
+                new Field(
+                    "revision", () -> set(operand, () -> new Operand.Revision(input.revision()))),
+                new Field(
+                    "create_revision",
+                    () -> set(operand, () -> new Operand.CreateRevision(input.revision()))),
+                new Field("version", () -> set(operand, () -> new Operand.Version(input.number()))),
                 new Field(
                     "create_index",
                     () -> set(operand, () -> new Operand.CreateIndex(input.number()))),
@@ -94,7 +97,7 @@ new Field("version", () -> set(operand, () -> new Operand.Version(input.number()
             position,
             operand,
             "a comparison needs one of revision, create_revision, version, create_index,"
- + " modify_index, lease, exists, value"));
+                + " modify_index, lease, exists, value"));
   }
 
   private Relation relation() throws IOException {
@@ -168,13 +171,15 @@ new Field("version", () -> set(operand, () -> new Operand.Version(input.number()
             concat(bytes("key", key), bytes("value", value)),
             List.of(
                 new Field("lease", () -> set(lease, () -> input.number())),
-new Field("ttl_ms", () -> set(ttl, () -> Duration.ofMillis(input.number()))),
+                new Field("ttl_ms", () -> set(ttl, () -> Duration.ofMillis(input.number()))),
                 new Field("previous", () -> set(previous, () -> input.bool())))));
     try {
- return new Op.Put(
-        require(position, key, "a put needs a \"key\""),
-        require(position, value, "a put needs a \"value\""),
-        lease.get().orElse(0L), previous.get().orElse(false), ttl.get());
+      return new Op.Put(
+          require(position, key, "a put needs a \"key\""),
+          require(position, value, "a put needs a \"value\""),
+          lease.get().orElse(0L),
+          previous.get().orElse(false),
+          ttl.get());
     } catch (IllegalArgumentException e) {
       throw input.error(position, String.valueOf(e.getMessage()));
     }

@@ -114,7 +114,9 @@ class TransactionJsonParserTest {
              "then": [{"put": {"key": "a", "value": "1", "ttl_ms": 250}}]}
             """);
     assertEquals(
-        List.of(Compare.revision("a").equalTo(1800000000000000001L), Compare.createRevision("b").equalTo(0)),
+        List.of(
+            Compare.revision("a").equalTo(1800000000000000001L),
+            Compare.createRevision("b").equalTo(0)),
         parsed.compares());
     assertEquals(List.of(Op.put("a", "1", Duration.ofMillis(250))), parsed.then());
   }

@@ -149,7 +149,8 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   }
 
   @Override
-  public CompletableFuture<WriteDocumentsResult> replaceIfRevision(Document document, long revision) {
+  public CompletableFuture<WriteDocumentsResult> replaceIfRevision(
+      Document document, long revision) {
     return put(List.of(document), Precondition.NONE.withRevision(revision));
   }
 

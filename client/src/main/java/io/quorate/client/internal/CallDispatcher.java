@@ -54,7 +54,9 @@ final class CallDispatcher implements Connection.Events {
       Error.newBuilder()
           .setCode(ErrorCode.UNAVAILABLE)
           .setOutcome(Outcome.NOT_APPLIED)
-          .setMessage("the node runs a version of Quorate without revisions and times to live; upgrade all members")
+          .setMessage(
+              "the node runs a version of Quorate without revisions and times to live; upgrade all"
+                  + " members")
           .build();
 
   private final ClientEventLoop loop;
@@ -345,7 +347,9 @@ final class CallDispatcher implements Connection.Events {
     call.failedNodes.add(node);
     var other = router.pick(call);
     var connection = other == null || other == node ? null : other.connection;
-    if (connection != null && !connection.wouldIgnoreFields(call.request) && (unresponsive || retries.mayHedge(now))) {
+    if (connection != null
+        && !connection.wouldIgnoreFields(call.request)
+        && (unresponsive || retries.mayHedge(now))) {
       send(call, connection, now);
     }
   }

@@ -55,7 +55,9 @@ final class ClientContext {
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
     channels = new ChannelFactory(loop, security);
-    calls = new CallDispatcher(settings, loop, channels, token, () -> renewers.forEach(LeaseRenewer::renewNow));
+    calls =
+        new CallDispatcher(
+            settings, loop, channels, token, () -> renewers.forEach(LeaseRenewer::renewNow));
     limiter = new InFlightLimiter(settings);
   }
 

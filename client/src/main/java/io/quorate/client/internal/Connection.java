@@ -137,7 +137,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
                 operation.getPutDocuments().getPrecondition(),
                 operation.getDeleteDocuments().getPrecondition())
             .anyMatch(precondition -> precondition.getRevision() != 0)
-        || Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
+        || Stream.concat(
+                transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
             .anyMatch(step -> step.getPut().hasTtlMs());
   }
 

@@ -164,12 +164,13 @@ final class DocumentCodec {
         .forEach(field -> metadata.put(field.getName(), value(field.getValue())));
     var stored =
         Document.stored(
-            document.getId(),
-            vector,
-            metadata,
-            document.getVersion(),
-            document.getCreateIndex(),
-            document.getModifyIndex()).withRevisions(document.getRevision(), document.getCreateRevision());
+                document.getId(),
+                vector,
+                metadata,
+                document.getVersion(),
+                document.getCreateIndex(),
+                document.getModifyIndex())
+            .withRevisions(document.getRevision(), document.getCreateRevision());
     if (document.getVectorOmitted()) {
       stored = stored.withVectorOmitted();
     }

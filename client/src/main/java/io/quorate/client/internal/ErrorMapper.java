@@ -5,12 +5,11 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.AbortedException;
 import io.quorate.client.CancelledException;
-import io.quorate.client.CursorExpiredException;
-import io.quorate.client.EmbedderFailedException;
-import io.quorate.client.RolledBackException;
 import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DataCorruptException;
 import io.quorate.client.DiskFullException;
+import io.quorate.client.EmbedderFailedException;
 import io.quorate.client.EpochChangedException;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
@@ -25,6 +24,7 @@ import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
+import io.quorate.client.RolledBackException;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.StalenessNotMetException;
 import io.quorate.client.TooLargeException;
@@ -82,7 +82,8 @@ final class ErrorMapper {
       case TOO_LARGE -> new TooLargeException(failure);
       case NOT_FOUND -> new NotFoundException(failure);
       case PRECONDITION_FAILED ->
-          new PreconditionFailedException(failure, error.getCurrentVersion(), error.getCurrentRevision());
+          new PreconditionFailedException(
+              failure, error.getCurrentVersion(), error.getCurrentRevision());
       case REFUSED -> new UnsafeOperationException(failure);
       case DATA_CORRUPT -> new DataCorruptException(failure);
       case DISK_FULL -> new DiskFullException(failure);

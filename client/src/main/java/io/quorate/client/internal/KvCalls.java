@@ -67,7 +67,7 @@ class KvCalls {
               return new PutResult(
                   result.getVersion(),
                   result.getCreateIndex(),
- result.getCreateRevision(),
+                  result.getCreateRevision(),
                   result.hasPrevious()
                       ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))
                       : Optional.empty(),

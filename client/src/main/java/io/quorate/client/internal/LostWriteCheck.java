@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * is promoted, or when the leader changes after acknowledging an uncommitted put. After either
  * event, this class holds back new calls until it has verified that the client's last acknowledged
  * write still exists. If the write is gone, one of the waiting calls fails with {@link
- * WriteLostException} and has no effect. 
+ * WriteLostException} and has no effect.
  *
  * <p>After a promotion or a restore, the latest state that the client has read is verified in the
  * same way. If only that state is gone, the call fails with {@link RolledBackException}.
@@ -80,20 +80,20 @@ final class LostWriteCheck {
     if (position == null) {
       position = unverifiedTentative();
     }
-    return holdIfUnverified(call, position == null ? token.unverifiedRead(identity.epoch()) : position);
+    return holdIfUnverified(
+        call, position == null ? token.unverifiedRead(identity.epoch()) : position);
   }
 
   /**
    * Like {@link #holdIfUnverified(Call)}, but for a read whose response has already arrived. The
    * response may come from a new leader that is missing a put, if the old leader acknowledged the
-   * put before committing it. It may also come from a later epoch than
-   * the client knew of when it sent the read.
+   * put before committing it. It may also come from a later epoch than the client knew of when it
+   * sent the read.
    */
   boolean holdReadIfUnverified(Call read, ReadReply reply) {
     var earlier = token.unverifiedRead(identity.epoch());
-    return earlier != null && SessionTokenTracker.position(reply).epoch() > earlier.epoch()
-        ? holdIfUnverified(read)
-        : holdIfUnverified(read, unverifiedTentative());
+    var isLater = earlier != null && SessionTokenTracker.position(reply).epoch() > earlier.epoch();
+    return isLater ? holdIfUnverified(read) : holdIfUnverified(read, unverifiedTentative());
   }
 
   private @Nullable ConsistencyToken unverifiedTentative() {
@@ -115,7 +115,8 @@ final class LostWriteCheck {
       return false;
     }
     if (call.history().isEmpty()) {
-      call.addHistory("waiting to verify that this client's writes and reads survived the failover");
+      call.addHistory(
+          "waiting to verify that this client's writes and reads survived the failover");
     }
     held.add(call);
     if (held.size() == 1) {

@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A put is a {@code write}. A put-if-absent is a {@code cas} from null. A put or delete with
  *       a version precondition records the expected version and, if it is rejected, the actual
  *       version.
- *   <li>A put with a lease or a time to live is followed by a delete of unknown outcome, because the key may expire
- *       at any time.
+ *   <li>A put with a lease or a time to live is followed by a delete of unknown outcome, because
+ *       the key may expire at any time.
  *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
  *       branch is known, either branch may have run.
  *   <li>An operation that was not applied is recorded as {@code fail}, as is every failed read. An

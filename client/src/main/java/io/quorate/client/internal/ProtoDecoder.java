@@ -42,7 +42,10 @@ final class ProtoDecoder {
         kv.getVersion(),
         kv.getCreateIndex(),
         kv.getModifyIndex(),
-        nonZero(kv.getLeaseId()), kv.getRevision(), kv.getCreateRevision(), kv.hasTtlMs() ? Optional.of(Duration.ofMillis(kv.getTtlMs())) : Optional.empty());
+        nonZero(kv.getLeaseId()),
+        kv.getRevision(),
+        kv.getCreateRevision(),
+        kv.hasTtlMs() ? Optional.of(Duration.ofMillis(kv.getTtlMs())) : Optional.empty());
   }
 
   static List<KeyValue> keyValues(List<io.quorate.proto.v1.KeyValue> kvs) {
@@ -65,7 +68,8 @@ final class ProtoDecoder {
         header.getStalenessMs() < 0
             ? Optional.empty()
             : Optional.of(Duration.ofMillis(header.getStalenessMs())),
-        token(header.getToken()), header.getRevision());
+        token(header.getToken()),
+        header.getRevision());
   }
 
   static WriteInfo writeInfo(WriteReply reply, OperationId operation) {
@@ -75,7 +79,8 @@ final class ProtoDecoder {
         reply.getAcknowledgedByList(),
         reply.getDuplicate(),
         operation,
-        reply.getNode(), reply.getResult().getRevision());
+        reply.getNode(),
+        reply.getResult().getRevision());
   }
 
   private static WriteConcern concern(Concern concern) {

@@ -235,7 +235,7 @@ final class RollbackReplay {
             lost,
             current.map(KeyValue::value),
             ProtoDecoder.nonZero(record.getLeaseId()),
-Optional.of(record.getTtlMs()).filter(ms -> ms != 0).map(Duration::ofMillis),
+            Optional.of(record.getTtlMs()).filter(ms -> ms != 0).map(Duration::ofMillis),
             status,
             ""),
         current.map(KeyValue::modifyIndex).orElse(0L));

@@ -24,7 +24,8 @@ final class SessionTokenTracker {
       new ConcurrentSkipListMap<>();
 
   /** Like {@link #written}, but for the latest state that this client has read. */
-  private final ConcurrentSkipListMap<Long, ConsistencyToken> observed = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, ConsistencyToken> observed =
+      new ConcurrentSkipListMap<>();
 
   /**
    * The log position of the last put that the leader acknowledged before committing it, by Raft
@@ -127,7 +128,8 @@ final class SessionTokenTracker {
       observe(token);
       if (token.index() != 0 && hasChangedData(write.getResult())) {
         written.merge(token.epoch(), token, ConsistencyToken::max);
-      } else if (write.getResult().hasTransaction() || write.getResult().getRejected().getCurrentVersion() != 0) {
+      } else if (write.getResult().hasTransaction()
+          || write.getResult().getRejected().getCurrentVersion() != 0) {
         observeRead(token);
       }
     }

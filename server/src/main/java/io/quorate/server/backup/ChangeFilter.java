@@ -25,7 +25,11 @@ public record ChangeFilter(String collection, Bytes key, boolean isPrefix) {
     return switch (command) {
       case KvOperation.Put put -> keys && matchesKey(put.key());
       case KvOperation.Delete delete -> keys && matchesKey(delete.key());
-      case KvOperation.DeleteRange _, LeaseOperation.Revoke _, Command.ExpireLeases _, Command.ExpireKeys _ -> keys;
+      case KvOperation.DeleteRange _,
+          LeaseOperation.Revoke _,
+          Command.ExpireLeases _,
+          Command.ExpireKeys _ ->
+          keys;
       case KvOperation.Transaction _ -> true;
       case DocumentOperation _ -> !keys;
       default -> false;

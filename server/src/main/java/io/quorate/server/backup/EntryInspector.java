@@ -111,7 +111,9 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
               new LoggedEntry.Change("put", "", Bytes.wrap(change.getPut().getKey().toByteArray()));
           case DELETE ->
               new LoggedEntry.Change(
-                  change.getExpired() ? "expire" : "delete", "", Bytes.wrap(change.getDelete().getKey().toByteArray()));
+                  change.getExpired() ? "expire" : "delete",
+                  "",
+                  Bytes.wrap(change.getDelete().getKey().toByteArray()));
           case DOCUMENT ->
               new LoggedEntry.Change(
                   change.getDocument().getDeleted() ? "delete" : "put",

@@ -39,7 +39,9 @@ public final class PeriodicTask implements AutoCloseable {
     }
   }
 
-  /** Shortens the wait before the next run to the given time. Only the task itself may call this. */
+  /**
+   * Shortens the wait before the next run to the given time. Only the task itself may call this.
+   */
   public void runAgainIn(long ms) {
     waitMs = Math.clamp(ms, 1, Math.max(1, interval.toMillis()));
   }

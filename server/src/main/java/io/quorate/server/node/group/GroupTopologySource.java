@@ -51,7 +51,8 @@ final class GroupTopologySource implements TopologySource {
     Leadership leadership = replicator.leadership();
     Membership membership = replicator.membership();
     Topology.Builder topology =
-        Topology.newBuilder().setSupportsRevisions(true)
+        Topology.newBuilder()
+            .setSupportsRevisions(true)
             .setEpoch(replicator.epoch())
             .setTerm(leadership.term())
             .setSelf(replicator.self());

@@ -180,8 +180,8 @@ final class RolledBackOperationsFile implements AutoCloseable {
         put(json, "key", put.key());
         put(json, "value", put.value());
         if (put.ttlMs() != 0) {
- json.put("ttl_ms", put.ttlMs());
- }
+          json.put("ttl_ms", put.ttlMs());
+        }
       }
       case KvOperation.Delete delete -> {
         json.put("operation", "delete");

@@ -161,12 +161,14 @@ public final class WriteService implements WriteApi {
   }
 
   /** Forwards a write unless it has fields that a leader with an older release would ignore. */
-  private CompletableFuture<WriteReply> forwardDuringUpgrade(WriteRequest write, RequestContext call, Executor replyExecutor) {
+  private CompletableFuture<WriteReply> forwardDuringUpgrade(
+      WriteRequest write, RequestContext call, Executor replyExecutor) {
     try {
       if (validator.decode(write).minEntryVersion() >= Entry.REVISIONS) {
         throw RequestException.notLeader(
             consensus.leaderAddress(),
-            "this operation requires a version of Quorate that the leader is not known to run; send it to the leader, or upgrade the remaining members");
+            "this operation requires a version of Quorate that the leader is not known to run; send"
+                + " it to the leader, or upgrade the remaining members");
       }
     } catch (RequestException e) {
       return CompletableFuture.failedFuture(e);
@@ -203,9 +205,9 @@ public final class WriteService implements WriteApi {
 
   /**
    * Returns whether the command depends on the members' Quorate versions. Such a command is not
-   * proposed until the leader knows which log entry format every member supports.
-   * A write without a session waits too, because it would otherwise get no revision in a new
-   * cluster. For other writes, the command that opened the session has already waited.
+   * proposed until the leader knows which log entry format every member supports. A write without a
+   * session waits too, because it would otherwise get no revision in a new cluster. For other
+   * writes, the command that opened the session has already waited.
    */
   private static boolean dependsOnVersion(ProposedCommand proposed) {
     return proposed.command() instanceof SessionOperation.Open

@@ -61,7 +61,8 @@ public record GroupDirectory(Path root) {
   public void markDiscarded(long revision) throws IOException {
     if (revision > discardedRevision()) {
       DurableFiles.replace(
-          root.resolve(DISCARDED_REVISION), Long.toString(revision).getBytes(StandardCharsets.UTF_8));
+          root.resolve(DISCARDED_REVISION),
+          Long.toString(revision).getBytes(StandardCharsets.UTF_8));
     }
   }
 

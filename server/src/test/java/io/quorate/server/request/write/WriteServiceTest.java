@@ -184,7 +184,9 @@ class WriteServiceTest {
     entryVersion = Entry.REVISIONS - 1;
     memberVersionsKnown.complete(null);
     WriteRequest put =
-        write(Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k")).setTtlMs(5)));
+        write(
+            Operation.newBuilder()
+                .setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k")).setTtlMs(5)));
     assertEquals(ErrorCode.UNAVAILABLE, errorOf(put));
     group.becomeFollower("b", 3);
     assertEquals(ErrorCode.NOT_LEADER, errorOf(put));
