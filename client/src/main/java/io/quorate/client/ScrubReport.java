@@ -59,7 +59,8 @@ public record ScrubReport(
    * Describes a record that is not identical on all nodes. Immutable.
    *
    * @param kind the kind of record; one of {@code "key"}, {@code "document"}, {@code "index"} (an
-   *     index entry of a document), {@code "collection"}, {@code "lease"} and {@code "session"}
+   *     index entry of a document), {@code "collection"}, {@code "lease"}, {@code "session"} and
+   *     {@code "idempotency-key"}
    * @param collection the collection, if the record belongs to a document
    * @param key the key or ID of the record
    * @param divergent the nodes that differ from the majority; empty if there is no majority

@@ -61,6 +61,15 @@ public final class TermHistory {
     return starts.isEmpty() ? 1 : starts.getLast().epoch;
   }
 
+  /** Returns the term of an applied entry, or 0 if the entry is older than this history. */
+  public long termAt(long index) {
+    return starts.reversed().stream()
+        .filter(start -> start.index <= index)
+        .mapToLong(Start::term)
+        .findFirst()
+        .orElse(0);
+  }
+
   /**
    * A range of log entries: those with a term from {@code firstTerm} to {@code lastTerm} inclusive
    * and an index up to {@code lastIndex}.

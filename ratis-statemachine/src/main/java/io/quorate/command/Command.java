@@ -33,6 +33,7 @@ public sealed interface Command {
           ExpireLeases _,
           ExpireKeys _,
           ExpireSessions _,
+          ExpireIdempotencyKeys _,
           DeleteDropped _,
           DigestMark _ ->
           true;
@@ -62,6 +63,14 @@ public sealed interface Command {
   }
 
   record ExpireSessions(int limit) implements Command {}
+
+  /** Discards at most {@code limit} expired idempotency keys and their recorded results. */
+  record ExpireIdempotencyKeys(int limit) implements Command {
+    @Override
+    public int minEntryVersion() {
+      return Entry.IDEMPOTENCY_KEYS;
+    }
+  }
 
   /** Deletes at most {@code limit} documents that belong to dropped collections. */
   record DeleteDropped(int limit) implements Command {

@@ -94,6 +94,9 @@ public record Entry(
    */
   public static final int ACCESS_CONTROL = 8;
 
+  /** The first log entry format version in which an operation may have an idempotency key. */
+  public static final int IDEMPOTENCY_KEYS = 9;
+
   /**
    * The first log entry format version in which writes have revisions and keys can have a time to
    * live. Once a log contains such an entry, later entries of any version get revisions too.
@@ -123,6 +126,10 @@ public record Entry(
         throw new InvalidCommandException(
             "a log entry of version %d cannot contain the command %s"
                 .formatted(version, proposed.command().getClass().getSimpleName()));
+      }
+      if (version < IDEMPOTENCY_KEYS && proposed.idempotencyKey() != null) {
+        throw new InvalidCommandException(
+            "a log entry of version %d cannot contain an idempotency key".formatted(version));
       }
       if (version < ACCESS_CONTROL && !proposed.requester().isNone()) {
         throw new InvalidCommandException(

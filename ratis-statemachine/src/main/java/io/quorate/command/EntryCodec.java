@@ -68,7 +68,10 @@ public final class EntryCodec {
               command.getAcknowledged(),
               decode(command),
               null,
-              requester(command)));
+              requester(command),
+              command.hasIdempotencyKey()
+                  ? IdempotencyKey.decode(command.getIdempotencyKey())
+                  : null));
     }
     return new Entry(
         wire.getVersion(),
@@ -110,6 +113,12 @@ public final class EntryCodec {
     if (!proposed.requester().isNone()) {
       wire.setUser(proposed.requester().user()).setRestricted(proposed.requester().restricted());
     }
+    IdempotencyKey key = proposed.idempotencyKey();
+    if (key != null) {
+      wire.getIdempotencyKeyBuilder()
+          .setKey(key.key())
+          .setRequestHash(KeyValueCodec.wire(key.requestHash()));
+    }
     switch (proposed.command()) {
       case Command.Operation operation ->
           wire.setOperation(
@@ -119,6 +128,8 @@ public final class EntryCodec {
       case Command.ExpireSessions expire ->
           wire.getExpireSessionsBuilder().setLimit(expire.limit());
       case Command.DeleteDropped(int limit) -> wire.getDeleteDroppedBuilder().setLimit(limit);
+      case Command.ExpireIdempotencyKeys(int limit) ->
+          wire.getExpireIdempotencyKeysBuilder().setLimit(limit);
       case Command.RegisterNode node -> wire.setRegisterNode(ClusterCodec.encode(node));
       case Command.ForgetNode node ->
           wire.getForgetNodeBuilder().setId(node.id()).setRemoved(node.removed());
@@ -140,6 +151,8 @@ public final class EntryCodec {
       case EXPIRE_KEYS -> new Command.ExpireKeys(wire.getExpireKeys().getLimit());
       case EXPIRE_SESSIONS -> new Command.ExpireSessions(wire.getExpireSessions().getLimit());
       case DELETE_DROPPED -> new Command.DeleteDropped(wire.getDeleteDropped().getLimit());
+      case EXPIRE_IDEMPOTENCY_KEYS ->
+          new Command.ExpireIdempotencyKeys(wire.getExpireIdempotencyKeys().getLimit());
       case REGISTER_NODE -> ClusterCodec.decode(wire.getRegisterNode());
       case FORGET_NODE ->
           new Command.ForgetNode(wire.getForgetNode().getId(), wire.getForgetNode().getRemoved());
@@ -149,8 +162,8 @@ public final class EntryCodec {
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
-      // TODO(49): implement EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES.
-      case EXPIRE_IDEMPOTENCY_KEYS, MAINTAIN_INDEXES, KIND_NOT_SET ->
+      // TODO(49): implement MAINTAIN_INDEXES.
+      case MAINTAIN_INDEXES, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

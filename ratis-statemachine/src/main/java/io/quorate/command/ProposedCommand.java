@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param wire the command exactly as {@link OperationCodec#encode} would encode it, or null if it
  *     has yet to be encoded
  * @param requester the user on whose behalf the command is applied
+ * @param idempotencyKey the key that deduplicates a command without a session, or null
  */
 public record ProposedCommand(
     long sessionId,
@@ -20,8 +21,13 @@ public record ProposedCommand(
     long acknowledged,
     Command command,
     @Nullable Operation wire,
-    Requester requester) {
+    Requester requester,
+    @Nullable IdempotencyKey idempotencyKey) {
   public ProposedCommand {
+    if (idempotencyKey != null && sessionId != 0) {
+      throw new InvalidCommandException(
+          "a write cannot have both a session and an idempotency key");
+    }
     if (sessionId < 0 || sequence < 0 || acknowledged < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
           "session ID and sequence must both be positive or both be 0, and the acknowledged"
@@ -38,7 +44,7 @@ public record ProposedCommand(
 
   public ProposedCommand(
       long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
-    this(sessionId, sequence, acknowledged, command, wire, Requester.NONE);
+    this(sessionId, sequence, acknowledged, command, wire, Requester.NONE, null);
   }
 
   public ProposedCommand(long sessionId, long sequence, long acknowledged, Command command) {
@@ -49,6 +55,17 @@ public record ProposedCommand(
     return new ProposedCommand(0, 0, 0, command);
   }
 
+  /** Returns this command with an idempotency key. Call this method before {@link #by}. */
+  public ProposedCommand with(IdempotencyKey key) {
+    return new ProposedCommand(sessionId, sequence, acknowledged, command, wire, requester, key);
+  }
+
+  /** Returns a copy that has another command, and is deduplicated in the same way. */
+  public ProposedCommand withCommand(Command other) {
+    return new ProposedCommand(
+        sessionId, sequence, acknowledged, other, null, requester, idempotencyKey);
+  }
+
   /**
    * Returns this command on behalf of a user. The user is omitted if it cannot affect the result,
    * which keeps the log entries of unrestricted writes small.
@@ -56,19 +73,23 @@ public record ProposedCommand(
   public ProposedCommand by(Requester user) {
     boolean affectsResult =
         user.restricted()
+            || idempotencyKey != null
             || command instanceof SessionOperation.Open
             || command instanceof LeaseOperation.Grant
             || (command instanceof KvOperation.Put put && put.leaseId() != 0)
             || command instanceof KvOperation.Transaction
             || command instanceof Command.ChangeAuth;
     return affectsResult
-        ? new ProposedCommand(sessionId, sequence, acknowledged, command, wire, user)
+        ? new ProposedCommand(
+            sessionId, sequence, acknowledged, command, wire, user, idempotencyKey)
         : this;
   }
 
   /** Returns the lowest {@link Entry#version} that can express this command and its restriction. */
   public int minEntryVersion() {
-    return Math.max(command.minEntryVersion(), requester.restricted() ? Entry.ACCESS_CONTROL : 1);
+    int version = requester.restricted() ? Entry.ACCESS_CONTROL : 1;
+    return Math.max(
+        command.minEntryVersion(), idempotencyKey == null ? version : Entry.IDEMPOTENCY_KEYS);
   }
 
   /**

@@ -116,6 +116,7 @@ public sealed interface Result {
     OVERLOADED,
     INVALID,
     TOO_LARGE,
-    REFUSED
+    REFUSED,
+    IDEMPOTENCY_KEY_REUSED
   }
 }

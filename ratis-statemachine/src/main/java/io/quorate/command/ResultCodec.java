@@ -189,6 +189,7 @@ public final class ResultCodec {
       case INVALID -> ErrorCode.INVALID_ARGUMENT;
       case TOO_LARGE -> ErrorCode.TOO_LARGE;
       case REFUSED -> ErrorCode.REFUSED;
+      case IDEMPOTENCY_KEY_REUSED -> ErrorCode.IDEMPOTENCY_KEY_REUSED;
     };
   }
 

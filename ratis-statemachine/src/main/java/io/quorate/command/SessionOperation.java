@@ -32,16 +32,24 @@ public sealed interface SessionOperation extends Command.Operation {
    * A client's request for the outcome of an earlier operation, such as a write that timed out. If
    * that operation was applied, its result is returned. Otherwise it is canceled: a tombstone
    * prevents it from ever being applied.
+   *
+   * <p>If this command has an idempotency key, it only looks up the result that is recorded for
+   * that key. The session ID and the sequence are then 0.
    */
   record Resolve(long sessionId, long sequence) implements SessionOperation {
     public Resolve {
-      if (sessionId <= 0 || sequence <= 0) {
+      if (sessionId < 0 || sequence < 0 || (sessionId == 0) != (sequence == 0)) {
         throw new InvalidCommandException(
             "resolve requires a positive session ID and sequence; found "
                 + sessionId
                 + "/"
                 + sequence);
       }
+    }
+
+    @Override
+    public int minEntryVersion() {
+      return sessionId == 0 ? Entry.IDEMPOTENCY_KEYS : 1;
     }
   }
 }

@@ -11,6 +11,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
+import io.quorate.command.IdempotencyKey;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
@@ -34,6 +35,7 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.session.IdempotencyTable;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionLimits;
 import io.quorate.session.SessionTable;
@@ -133,6 +135,7 @@ final class CommandApplier {
     private final KvTable kv;
     private final LeaseTable leases;
     private final DocumentTable documents;
+    private final IdempotencyTable idempotency;
     private boolean digestMarked;
     private int entryVersion;
 
@@ -141,6 +144,7 @@ final class CommandApplier {
 
     EntryContext(Batch batch) {
       this.batch = batch;
+      this.idempotency = new IdempotencyTable(batch, IdempotencyTable.Quota.DEFAULT);
       this.kv = new KvTable(batch, headers, expiries, this);
       this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
@@ -163,7 +167,7 @@ final class CommandApplier {
       for (int ordinal = 0; ordinal < entry.commands().size(); ordinal++) {
         ProposedCommand proposed = entry.commands().get(ordinal);
         boolean deferred =
-            ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed.command());
+            ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed);
         denied = "";
         AppliedCommand applied =
             deferred
@@ -190,9 +194,11 @@ final class CommandApplier {
      * put that may already have been acknowledged is not postponed either, because it must take
      * effect.
      */
-    private static boolean isDeferrable(Entry entry, Command command) {
+    private static boolean isDeferrable(Entry entry, ProposedCommand proposed) {
+      Command command = proposed.command();
       return switch (command) {
-        case KvOperation.Put put -> !(entry.tentative() && put.isPlain());
+        case KvOperation.Put put ->
+            !(entry.tentative() && put.isPlain() && proposed.idempotencyKey() == null);
         case Command.DigestMark _ -> false;
         case Command.ChangeAuth _ -> true;
         default -> command.isDataCommand();
@@ -200,12 +206,12 @@ final class CommandApplier {
     }
 
     private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
+      IdempotencyKey key = proposed.idempotencyKey();
+      if (key != null) {
+        return applyOnce(proposed, key, ordinal);
+      }
       if (proposed.sessionId() == 0) {
-        Result result = executeWithinBudget(proposed, ordinal);
-        recordDeleteTargets(proposed, result);
-        long revision = takeRevision();
-        changes.endOperation(batch, ordinal, revision, 0, 0, null);
-        return new AppliedCommand(result, batch.index(), false, revision);
+        return applyWithoutSession(proposed, ordinal);
       }
       Optional<AppliedCommand> earlyResult = sessions.precheck(proposed, batch, sessionLimits());
       if (earlyResult.isPresent()) {
@@ -247,6 +253,30 @@ final class CommandApplier {
       }
       changes.endOperation(batch, ordinal, takeRevision(), 0, 0, null);
       return !keys.hasNext();
+    }
+
+    private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
+      Result result = executeWithinBudget(proposed, ordinal);
+      recordDeleteTargets(proposed, result);
+      long revision = takeRevision();
+      changes.endOperation(batch, ordinal, revision, 0, 0, null);
+      return new AppliedCommand(result, batch.index(), false, revision);
+    }
+
+    private AppliedCommand applyOnce(ProposedCommand proposed, IdempotencyKey key, int ordinal) {
+      String user = proposed.requester().user();
+      Optional<AppliedCommand> earlyResult = idempotency.precheck(user, key);
+      if (earlyResult.isPresent()) {
+        return earlyResult.get();
+      }
+      if (proposed.command() instanceof SessionOperation.Resolve) {
+        return new AppliedCommand(new Result.Resolved(false, null, 0, 0), batch.index(), false);
+      }
+      AppliedCommand applied = applyWithoutSession(proposed, ordinal);
+      if (!applied.result().equals(Result.Rejected.DEFERRED)) {
+        idempotency.record(user, key, ResultCodec.encode(applied));
+      }
+      return applied;
     }
 
     /**
@@ -312,6 +342,7 @@ final class CommandApplier {
         case Command.ExpireLeases expire -> leases.expire(expire);
         case Command.ExpireKeys expire -> kv.expire(expire);
         case Command.ExpireSessions expire -> sessions.expire(expire, batch);
+        case Command.ExpireIdempotencyKeys expire -> idempotency.expire(expire);
         case Command.RegisterNode node -> done(() -> ClusterTable.register(node, batch));
         case Command.ForgetNode node -> done(() -> ClusterTable.forget(node, batch));
         case Command.RecordElection election ->

@@ -15,6 +15,7 @@ import io.quorate.document.DocumentQuery;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.session.IdempotencyTable;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionQuery;
 import io.quorate.store.AppliedPosition;
@@ -190,6 +191,7 @@ public final class Engine implements AutoCloseable {
         loaded.nextKeyExpiryMs(),
         LeaseQuery.nextExpiryMs(store, 0),
         SessionQuery.nextExpiryMs(store, 0),
+        IdempotencyTable.nextExpiryMs(store),
         DocumentQuery.hasDropped(store),
         position.applied().index());
   }
@@ -257,6 +259,19 @@ public final class Engine implements AutoCloseable {
    */
   public long nextSessionExpiryMs() {
     return head.nextSessionExpiryMs();
+  }
+
+  /**
+   * Returns the cluster time at which the next idempotency key expires, or {@code Long.MAX_VALUE}
+   * if there is none.
+   */
+  public long nextIdempotencyExpiryMs() {
+    return head.nextIdempotencyExpiryMs();
+  }
+
+  /** Returns the term of an applied entry, or 0 if it is no longer known. */
+  public long termAt(long index) {
+    return head.history().termAt(index);
   }
 
   /**
@@ -390,6 +405,9 @@ public final class Engine implements AutoCloseable {
             loaded.nextKeyExpiryMs(),
             nextLeaseExpiryMs(before, batch),
             nextSessionExpiryMs(before, batch),
+            batch.hasWritten(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY)
+                ? IdempotencyTable.nextExpiryMs(batch)
+                : before.nextIdempotencyExpiryMs(),
             batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
                 ? DocumentQuery.hasDropped(batch)
                 : before.hasDropped(),

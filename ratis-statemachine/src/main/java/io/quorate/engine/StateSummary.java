@@ -39,6 +39,7 @@ record StateSummary(
     long nextKeyExpiryMs,
     long nextLeaseExpiryMs,
     long nextSessionExpiryMs,
+    long nextIdempotencyExpiryMs,
     boolean hasDropped,
     long nodesIndex) {
 
@@ -63,6 +64,7 @@ record StateSummary(
         nextKeyExpiryMs,
         nextLeaseExpiryMs,
         nextSessionExpiryMs,
+        nextIdempotencyExpiryMs,
         hasDropped,
         nodesIndex);
   }

@@ -11,7 +11,7 @@ import io.quorate.store.StateReader;
  * The user-facing identity of a stored record.
  *
  * @param kind one of key, document, index (an index record that refers to a document), collection,
- *     lease, session or policy
+ *     lease, session, idempotency-key, idempotency-quota or policy
  * @param collection the collection name for a document's records, otherwise empty
  * @param key the key, or the ID of the document, lease or session
  */
@@ -25,7 +25,12 @@ public record StoredRecordIdentity(String kind, String collection, Bytes key) {
             case 't' -> new StoredRecordIdentity("key", "", Keyspace.userKey(key));
             default -> new StoredRecordIdentity("lease", "", id(key));
           };
-      case SESSION -> new StoredRecordIdentity("session", "", id(key));
+      case SESSION ->
+          switch (key.array()[0]) {
+            case 'k', 'x' -> new StoredRecordIdentity("idempotency-key", "", afterLastZero(key));
+            case 'u', 't' -> new StoredRecordIdentity("idempotency-quota", "", key.from(1));
+            default -> new StoredRecordIdentity("session", "", id(key));
+          };
       case VECTOR -> ofDocument(state, "document", BigEndianLongs.get(key.array(), 0), key.from(8));
       case DOCUMENT ->
           switch (key.array()[0]) {

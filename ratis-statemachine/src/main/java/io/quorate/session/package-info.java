@@ -6,6 +6,9 @@
  * <p>An operation is in one of four states: unknown; recorded, with a result; abandoned, with a
  * tombstone that prevents it from ever being applied; or acknowledged by the client. Once an
  * operation is acknowledged, its result is discarded and retries are rejected.
+ *
+ * <p>Clients without a session, such as HTTP clients, get the same guarantee for a limited time
+ * from {@link io.quorate.session.IdempotencyTable}.
  */
 @NullMarked
 package io.quorate.session;

@@ -20,6 +20,10 @@ import java.nio.charset.StandardCharsets;
  *          'i' sessionId:8 index:8        → the session's results from one log entry; see ResultRecord
  *          'r' sessionId:8 sequence:8     → the result of one operation, written by version 1 entries
  *          'e' expires:8 sessionId:8      → (empty)          sessions by expiration time
+ *          'k' user 0x00 idempotency key  → expires:8 index:8 hashLength:1 requestHash OperationResult
+ *          'x' expires:8 key of a 'k' record → (empty)       idempotency keys by expiration time
+ *          'u' user                       → bytes:8 used by the user's idempotency keys
+ *          't'                            → bytes:8 firstExpiry:8 of all idempotency keys
  * change   counter:8                      → Changes (log.proto), keyed by the last change's counter; a single Change in format 1
  * digest   row:1                          → 16 buckets of 16 bytes, for rows 0 to 15
  * cluster  'n' node id                    → RegisterNode (log.proto)
@@ -66,6 +70,8 @@ public final class Keyspace {
   public static final Bytes LEASE_EXPIRIES = Bytes.utf8("e");
   public static final Bytes KEY_EXPIRIES = Bytes.utf8("t");
   public static final Bytes SESSION_EXPIRIES = Bytes.utf8("e");
+  public static final Bytes IDEMPOTENCY_EXPIRIES = Bytes.utf8("x");
+  public static final Bytes IDEMPOTENCY_TOTALS_KEY = Bytes.utf8("t");
   public static final Bytes NODES = Bytes.utf8("n");
   public static final Bytes REMOVED = Bytes.utf8("r");
   public static final Bytes ELECTIONS = Bytes.utf8("x");
@@ -147,6 +153,26 @@ public final class Keyspace {
 
   public static Bytes sessionExpiry(long expiresMs, long sessionId) {
     return key('e', expiresMs, sessionId);
+  }
+
+  /** Returns the key of a recorded result. An idempotency key never contains a zero byte. */
+  public static Bytes idempotencyRecord(String user, String idempotencyKey) {
+    return key('k', user + '\0' + idempotencyKey);
+  }
+
+  /** Extracts the key of a recorded result from a key built by {@link #idempotencyExpiry}. */
+  public static Bytes idempotencyRecord(Bytes expiryKey) {
+    return expiryKey.from(9);
+  }
+
+  public static Bytes idempotencyExpiry(long expiresMs, Bytes recordKey) {
+    return key('x', expiresMs).concat(recordKey);
+  }
+
+  /** Returns the key of the usage counter of the user who owns a recorded result. */
+  public static Bytes idempotencyUsage(Bytes recordKey) {
+    String text = recordKey.utf8();
+    return key('u', text.substring(1, text.lastIndexOf('\0')));
   }
 
   /** Extracts the second number from a key that consists of a type byte and two numbers. */

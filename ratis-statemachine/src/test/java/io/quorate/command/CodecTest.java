@@ -85,6 +85,7 @@ class CodecTest {
           new Command.ExpireKeys(5),
           new KvOperation.Put(KEY, VALUE, Precondition.revision(4), 0, false, 250),
           new Command.ExpireSessions(6),
+          new Command.ExpireIdempotencyKeys(8),
           new Command.RegisterNode("id", "name", "g:1", "r:2", "h:3", "0.1.0", "learner", true),
           new Command.ForgetNode("id", true),
           new Command.RecordElection(

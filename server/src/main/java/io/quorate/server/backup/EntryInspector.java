@@ -161,6 +161,7 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
       case Command.ExpireKeys _ -> "expire-keys";
       case Command.ExpireSessions _ -> "expire-sessions";
       case Command.DeleteDropped _ -> "delete-dropped";
+      case Command.ExpireIdempotencyKeys _ -> "expire-idempotency-keys";
       case Command.RegisterNode _ -> "register-node";
       case Command.ForgetNode _ -> "forget-node";
       case Command.RecordElection _ -> "record-election";

@@ -114,7 +114,10 @@ final class RequestPipeline {
             leaderChanges,
             () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken)),
         new WriteValidator(core.config.limits().valueBytes()),
-        new WriteReplyBuilder(replicator.groupId(), core.node.profile().name()),
+        new WriteReplyBuilder(
+            replicator.groupId(),
+            core.node.profile().name(),
+            index -> core.state.query(engine -> engine.termAt(index)).orElse(0L)),
         core.versions::negotiated,
         this::writeRejection,
         core.node.authorizer());

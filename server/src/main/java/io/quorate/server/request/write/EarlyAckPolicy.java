@@ -168,6 +168,9 @@ public final class EarlyAckPolicy {
   }
 
   private static boolean isPlainPut(ProposedCommand proposed) {
-    return proposed.command() instanceof KvOperation.Put put && put.isPlain();
+    // A put with an idempotency key can fail because the key was used before.
+    return proposed.command() instanceof KvOperation.Put put
+        && put.isPlain()
+        && proposed.idempotencyKey() == null;
   }
 }

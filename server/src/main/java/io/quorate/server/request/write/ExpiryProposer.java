@@ -52,6 +52,9 @@ public final class ExpiryProposer implements AutoCloseable {
       proposeWhileDue(
           engine -> engine.nextSessionExpiryMs() <= clusterNowMs.getAsLong(),
           new Command.ExpireSessions(Limits.KEYS_PER_CHUNK));
+      proposeWhileDue(
+          engine -> engine.nextIdempotencyExpiryMs() <= clusterNowMs.getAsLong(),
+          new Command.ExpireIdempotencyKeys(Limits.KEYS_PER_CHUNK));
     } while (proposeIfDue(Engine::hasDropped, deleteChunk));
   }
 

@@ -1,6 +1,5 @@
 package io.quorate.server.request.write;
 
-import io.quorate.command.Command;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.SessionOperation;
@@ -22,17 +21,12 @@ final class SessionAndLeaseIdGenerator {
    */
   static ProposedCommand assignId(ProposedCommand proposed) {
     if (proposed.command() instanceof SessionOperation.Open open) {
-      return withCommand(proposed, new SessionOperation.Open(open.client(), next()));
+      return proposed.withCommand(new SessionOperation.Open(open.client(), next()));
     }
     if (proposed.command() instanceof LeaseOperation.Grant grant && grant.leaseId() == 0) {
-      return withCommand(proposed, new LeaseOperation.Grant(next(), grant.ttlMs()));
+      return proposed.withCommand(new LeaseOperation.Grant(next(), grant.ttlMs()));
     }
     return proposed;
-  }
-
-  private static ProposedCommand withCommand(ProposedCommand proposed, Command command) {
-    return new ProposedCommand(
-        proposed.sessionId(), proposed.sequence(), proposed.acknowledged(), command);
   }
 
   private static long next() {

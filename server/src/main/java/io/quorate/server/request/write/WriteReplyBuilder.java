@@ -8,6 +8,7 @@ import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.GroupIdCodec;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class WriteReplyBuilder {
   private final ByteString group;
   private final ByteString node;
+  private final LongUnaryOperator termAt;
   private volatile @Nullable Shared last;
 
   private record Shared(
@@ -31,10 +33,26 @@ public final class WriteReplyBuilder {
     }
   }
 
-  /** Creates a builder of replies that carry the given Raft group ID and node name. */
-  public WriteReplyBuilder(String groupId, String node) {
+  /**
+   * Creates a builder of replies that carry the given Raft group ID and node name.
+   *
+   * @param termAt returns the term of the applied entry at an index, or 0 if it is unknown
+   */
+  public WriteReplyBuilder(String groupId, String node, LongUnaryOperator termAt) {
+    this.termAt = termAt;
     this.group = GroupIdCodec.bytes(groupId);
     this.node = ByteString.copyFromUtf8(node);
+  }
+
+  /**
+   * Returns a retry's result at the position of the entry that first applied the write, so that the
+   * reply repeats the original token. The retry's own position is kept if the original term is
+   * unknown, as it is after a restore into a new cluster.
+   */
+  Proposer.ProposalResult original(Proposer.ProposalResult proposal) {
+    long index = proposal.applied().index();
+    long term = index == proposal.entryIndex() ? 0 : termAt.applyAsLong(index);
+    return term == 0 ? proposal : new Proposer.ProposalResult(term, index, proposal.applied());
   }
 
   WriteReply of(Proposer.ProposalResult proposal, Concern concern, List<String> holders) {

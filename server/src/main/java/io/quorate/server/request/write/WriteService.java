@@ -150,7 +150,10 @@ public final class WriteService implements WriteApi {
                     authorizer.deniedAsNonOwner(
                         call.caller(), write.getOperation().getKindCase(), denied);
                   }
-                  return awaitReply(proposal, concern, deadline);
+                  return awaitReply(
+                      write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
+                      concern,
+                      deadline);
                 }));
       } catch (RuntimeException failure) {
         replies.add(CompletableFuture.failedFuture(failure));

@@ -1,6 +1,7 @@
 package io.quorate.server.request.write;
 
 import com.google.protobuf.ByteString;
+import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.OperationCodec;
@@ -39,12 +40,16 @@ public record WriteValidator(int valueBytes) {
     try {
       var command = OperationCodec.decode(operation);
       DeleteFilterValidator.check(command);
-      return new ProposedCommand(
-          request.getSessionId(),
-          request.getSequence(),
-          request.getAcknowledged(),
-          command,
-          OperationCodec.isCanonical(operation) ? operation : null);
+      var proposed =
+          new ProposedCommand(
+              request.getSessionId(),
+              request.getSequence(),
+              request.getAcknowledged(),
+              command,
+              OperationCodec.isCanonical(operation) ? operation : null);
+      return request.hasIdempotencyKey()
+          ? proposed.with(IdempotencyKey.decode(request.getIdempotencyKey()))
+          : proposed;
     } catch (TooLargeException e) {
       throw RequestException.tooLarge(String.valueOf(e.getMessage()));
     } catch (InvalidCommandException e) {

@@ -9,6 +9,7 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
+import io.quorate.command.IdempotencyKey;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
@@ -49,6 +50,14 @@ class EarlyAckPolicyTest {
   private long index;
 
   private record Logged(Entry entry, BitSet eligible, AtomicBoolean applied) {}
+
+  @Test
+  void aPutWithAnIdempotencyKeyIsNeverEligible() {
+    var policy = new EarlyAckPolicy(() -> true, (_, _) -> SessionCapacity.NONE);
+    var plain = ProposedCommand.of(PUT);
+    var entry = new Entry(1, 1, List.of(plain.with(new IdempotencyKey("k", KEY)), plain));
+    assertEquals("{1}", policy.eligibleCommands(entry, () -> false).toString());
+  }
 
   @Test
   void noSessionPutIsEligibleInANewTermUntilAnEntryIsApplied() {

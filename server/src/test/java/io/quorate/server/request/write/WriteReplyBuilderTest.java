@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class WriteReplyBuilderTest {
   private static final String GROUP = "00000000-0000-0000-0000-000000000001";
-  private final WriteReplyBuilder replies = new WriteReplyBuilder(GROUP, "n1");
+  private final WriteReplyBuilder replies = new WriteReplyBuilder(GROUP, "n1", _ -> 0);
 
   @Test
   void doesNotReuseACachedReplyForAnotherEntryOrConcern() {

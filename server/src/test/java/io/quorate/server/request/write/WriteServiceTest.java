@@ -73,7 +73,7 @@ class WriteServiceTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplyBuilder(group.groupId(), "a"),
+          new WriteReplyBuilder(group.groupId(), "a", _ -> 0),
           () -> memberVersions.get());
 
   @BeforeEach
@@ -191,6 +191,15 @@ class WriteServiceTest {
     group.becomeFollower("b", 3);
     assertEquals(ErrorCode.NOT_LEADER, errorOf(put));
     assertEquals(List.of(), logged);
+  }
+
+  @Test
+  void anIdempotencyKeyIsNotForwardedToALeaderThatMayIgnoreIt() {
+    entryVersion = Entry.IDEMPOTENCY_KEYS - 1;
+    group.becomeFollower("b", 3);
+    WriteRequest.Builder keyed = OPEN.toBuilder();
+    keyed.getIdempotencyKeyBuilder().setKey("k");
+    assertEquals(ErrorCode.NOT_LEADER, errorOf(keyed.build()));
   }
 
   private ErrorCode errorOf(WriteRequest request) {

@@ -1,0 +1,231 @@
+package io.quorate.session;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.IdempotencyKey;
+import io.quorate.command.Result;
+import io.quorate.command.ResultCodec;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.CorruptStateException;
+import io.quorate.store.Keyspace;
+import io.quorate.store.StateReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deduplicates the operations that carry an {@link IdempotencyKey}, by recording their results for
+ * one hour of cluster time. Each user has a separate set of keys.
+ *
+ * <p>When a quota is used up, new keys are rejected. Evicting old keys instead would let a retry be
+ * applied twice. <b>The retention, the quotas and the size accounting are part of entry version
+ * 9.</b> Only used by the apply thread.
+ */
+public final class IdempotencyTable {
+  /** How long a result is kept, in milliseconds. */
+  public static final long RETENTION_MS = 3_600_000;
+
+  /** Expiry times are rounded up to this interval, so that cleanup needs few log entries. */
+  private static final long EXPIRY_INTERVAL_MS = 1000;
+
+  /**
+   * The limits on the size of the stored records.
+   *
+   * @param userBytes the size at which new keys of one user are rejected
+   * @param totalBytes the size at which new keys of all users are rejected
+   */
+  public record Quota(long userBytes, long totalBytes) {
+    public static final Quota DEFAULT = new Quota(1L << 30, 4L << 30);
+  }
+
+  private final Batch batch;
+  private final Quota quota;
+
+  /** Creates the table for one log entry. */
+  public IdempotencyTable(Batch batch, Quota quota) {
+    this.batch = batch;
+    this.quota = quota;
+  }
+
+  /** Returns the earliest expiry time of a key, or {@code Long.MAX_VALUE} if there are no keys. */
+  public static long nextExpiryMs(StateReader state) {
+    return Totals.read(state).firstExpiryMs;
+  }
+
+  /**
+   * Returns the recorded result if the operation is a retry, or a rejection if the key cannot be
+   * used. Returns empty if the caller should apply the operation and then call {@link #record}.
+   */
+  public Optional<AppliedCommand> precheck(String user, IdempotencyKey key) {
+    Bytes recordKey = Keyspace.idempotencyRecord(user, key.key());
+    Bytes stored = read(recordKey);
+    if (stored != null) {
+      ByteBuffer record = ByteBuffer.wrap(stored.array());
+      if (record.getLong() > batch.timeMs()) {
+        return Optional.of(replay(key, record));
+      }
+      remove(recordKey, stored);
+    }
+    if (userBytes(Keyspace.idempotencyUsage(recordKey)) >= quota.userBytes) {
+      return Optional.of(overQuota("this user's", quota.userBytes));
+    }
+    if (Totals.read(batch).bytes >= quota.totalBytes) {
+      return Optional.of(overQuota("the cluster's", quota.totalBytes));
+    }
+    return Optional.empty();
+  }
+
+  /** Answers a retry from a record that is positioned after its expiry time. */
+  private AppliedCommand replay(IdempotencyKey key, ByteBuffer record) {
+    long index = record.getLong();
+    byte[] hash = new byte[record.get()];
+    record.get(hash);
+    if (!key.requestHash().equals(Bytes.wrap(hash))) {
+      return rejected(
+          Result.Reason.IDEMPOTENCY_KEY_REUSED,
+          "idempotency key \"%s\" was already used for a different request; use a new key for each write"
+              .formatted(key.key()));
+    }
+    try {
+      OperationResult result = OperationResult.parseFrom(record);
+      return new AppliedCommand(ResultCodec.decode(result), index, true, result.getRevision());
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptStateException(
+          "cannot decode the result of idempotency key \"" + key.key() + "\": " + e.getMessage());
+    }
+  }
+
+  private AppliedCommand overQuota(String owner, long bytes) {
+    return rejected(
+        Result.Reason.OVERLOADED,
+        owner
+            + " idempotency keys and their results have reached the limit of "
+            + bytes
+            + " bytes; retry when older keys have expired, or write without a key");
+  }
+
+  private AppliedCommand rejected(Result.Reason reason, String message) {
+    return new AppliedCommand(new Result.Rejected(reason, message, 0), batch.index(), false);
+  }
+
+  /**
+   * Stores the result of an operation. Rejections are stored too, because otherwise a delayed
+   * attempt could succeed after the client has been told that the write failed.
+   */
+  public void record(String user, IdempotencyKey key, OperationResult result) {
+    long expiresMs =
+        Math.ceilDiv(batch.timeMs() + RETENTION_MS, EXPIRY_INTERVAL_MS) * EXPIRY_INTERVAL_MS;
+    byte[] hash = key.requestHash().array();
+    var record = ByteBuffer.allocate(17 + hash.length + result.getSerializedSize());
+    record.putLong(expiresMs).putLong(batch.index());
+    record.put((byte) hash.length).put(hash).put(result.toByteArray());
+    Bytes recordKey = Keyspace.idempotencyRecord(user, key.key());
+    Bytes stored = Bytes.wrap(record.array());
+    batch.put(ColumnFamily.SESSION, recordKey, stored);
+    batch.put(ColumnFamily.SESSION, Keyspace.idempotencyExpiry(expiresMs, recordKey), Bytes.EMPTY);
+    account(recordKey, size(recordKey, stored), expiresMs);
+  }
+
+  /**
+   * Removes expired keys, oldest first, until the command's limit or the work budget is reached.
+   */
+  public Result expire(Command.ExpireIdempotencyKeys command) {
+    long firstExpiryMs = Long.MAX_VALUE;
+    int remaining = command.limit();
+    for (Bytes expiry : oldest(command.limit() + 1L)) {
+      long expiresMs = Keyspace.firstNumber(expiry);
+      if (expiresMs > batch.timeMs() || remaining-- <= 0 || batch.budget().isExhausted()) {
+        firstExpiryMs = expiresMs;
+        break;
+      }
+      Bytes recordKey = Keyspace.idempotencyRecord(expiry);
+      remove(
+          recordKey,
+          Objects.requireNonNull(read(recordKey), "expiry index refers to a missing key"));
+    }
+    new Totals(Totals.read(batch).bytes, firstExpiryMs).write(batch);
+    return new Result.Done();
+  }
+
+  /** Returns the first keys of the expiry index, up to and including one that has not expired. */
+  private List<Bytes> oldest(long limit) {
+    var keys = new ArrayList<Bytes>();
+    batch.scan(
+        ColumnFamily.SESSION,
+        // Start at the known minimum, so that the scan skips the tombstones of removed keys.
+        Keyspace.idempotencyExpiry(nextExpiryMs(batch), Bytes.EMPTY),
+        Keyspace.IDEMPOTENCY_EXPIRIES.prefixEnd(),
+        (key, _) ->
+            keys.add(key) && keys.size() < limit && Keyspace.firstNumber(key) <= batch.timeMs());
+    return keys;
+  }
+
+  private void remove(Bytes recordKey, Bytes stored) {
+    long expiresMs = ByteBuffer.wrap(stored.array()).getLong();
+    batch.delete(ColumnFamily.SESSION, recordKey);
+    batch.delete(ColumnFamily.SESSION, Keyspace.idempotencyExpiry(expiresMs, recordKey));
+    account(recordKey, -size(recordKey, stored), expiresMs);
+  }
+
+  /** Returns the size of a record together with its entry in the expiry index. */
+  private static long size(Bytes recordKey, Bytes stored) {
+    return 2L * recordKey.size() + 9 + stored.size();
+  }
+
+  private void account(Bytes recordKey, long addedBytes, long expiresMs) {
+    Bytes usageKey = Keyspace.idempotencyUsage(recordKey);
+    long used = userBytes(usageKey) + addedBytes;
+    if (used == 0) {
+      batch.delete(ColumnFamily.SESSION, usageKey);
+    } else {
+      batch.put(
+          ColumnFamily.SESSION, usageKey, Bytes.wrap(ByteBuffer.allocate(8).putLong(used).array()));
+    }
+    Totals totals = Totals.read(batch);
+    new Totals(totals.bytes + addedBytes, Math.min(totals.firstExpiryMs, expiresMs)).write(batch);
+  }
+
+  private long userBytes(Bytes usageKey) {
+    Bytes stored = read(usageKey);
+    return stored == null ? 0 : ByteBuffer.wrap(stored.array()).getLong();
+  }
+
+  /** Reads a record and counts the work, which the batch does not do for this column family. */
+  private @Nullable Bytes read(Bytes key) {
+    Bytes stored = batch.get(ColumnFamily.SESSION, key);
+    batch.budget().read(key.size() + (stored == null ? 0 : stored.size()));
+    return stored;
+  }
+
+  /**
+   * The summary of the whole table.
+   *
+   * @param firstExpiryMs a lower bound on the expiry times of all keys
+   */
+  private record Totals(long bytes, long firstExpiryMs) {
+    static Totals read(StateReader state) {
+      Bytes stored = state.get(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY);
+      if (stored == null) {
+        return new Totals(0, Long.MAX_VALUE);
+      }
+      ByteBuffer buffer = ByteBuffer.wrap(stored.array());
+      return new Totals(buffer.getLong(), buffer.getLong());
+    }
+
+    void write(Batch batch) {
+      if (bytes == 0) {
+        batch.delete(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY);
+      } else {
+        byte[] value = ByteBuffer.allocate(16).putLong(bytes).putLong(firstExpiryMs).array();
+        batch.put(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY, Bytes.wrap(value));
+      }
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package io.quorate.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.AppliedCommand;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.EntryCodec;
+import io.quorate.command.IdempotencyKey;
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.KvOperation;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.Requester;
+import io.quorate.command.Result;
+import io.quorate.command.ResultCodec;
+import io.quorate.command.SessionOperation;
+import io.quorate.session.IdempotencyTable;
+import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.RecordHasher;
+import io.quorate.store.RocksStore;
+import io.quorate.store.StoreOptions;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class IdempotencyTest {
+  private static final Bytes KEY = Bytes.utf8("key");
+  private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
+  private static final Command EXPIRE = new Command.ExpireIdempotencyKeys(1000);
+
+  @TempDir Path directory;
+  private Driver driver;
+
+  @BeforeEach
+  void open() {
+    driver = new Driver(directory.resolve("engine"));
+  }
+
+  @AfterEach
+  void close() {
+    try (StateView view = driver.engine.view()) {
+      assertTrue(view.scrub().isClean(), "the digest matches the records");
+    } finally {
+      driver.close();
+    }
+  }
+
+  private static IdempotencyKey key(String key) {
+    return new IdempotencyKey(key, Bytes.utf8("hash"));
+  }
+
+  private static ProposedCommand keyed(String key, Command command) {
+    return ProposedCommand.of(command).with(key(key));
+  }
+
+  private AppliedCommand run(ProposedCommand command) {
+    return driver.entry(command).getFirst();
+  }
+
+  private long version() {
+    try (StateView view = driver.engine.view()) {
+      return view.get(KEY).orElseThrow().version();
+    }
+  }
+
+  private int storedRecords() {
+    var keys = new ArrayList<Bytes>();
+    try (StateView view = driver.engine.view()) {
+      return view.read(
+          state -> {
+            state.scan(ColumnFamily.SESSION, Bytes.EMPTY, Bytes.EMPTY, (key, _) -> keys.add(key));
+            return keys.size();
+          });
+    }
+  }
+
+  @Test
+  void aRetryReturnsTheOriginalResultAlsoAfterARestart() {
+    List<AppliedCommand> first = driver.entry(keyed("a", PUT), keyed("a", PUT));
+    AppliedCommand original = first.getFirst();
+    var replay = new AppliedCommand(original.result(), original.index(), true, original.revision());
+    assertFalse(original.duplicate());
+    assertEquals(replay, first.get(1));
+
+    long expiry = driver.engine.nextIdempotencyExpiryMs();
+    driver.engine.flush();
+    driver.close();
+    open();
+    assertEquals(replay, run(keyed("a", PUT)));
+    assertEquals(expiry, driver.engine.nextIdempotencyExpiryMs());
+    assertEquals(1, version());
+  }
+
+  @Test
+  void aKeyCannotBeUsedForAnotherRequest() {
+    run(keyed("a", PUT));
+    var other = ProposedCommand.of(PUT).with(new IdempotencyKey("a", Bytes.utf8("other")));
+    assertEquals(Result.Reason.IDEMPOTENCY_KEY_REUSED, Driver.reason(run(other).result()));
+    assertTrue(run(keyed("a", PUT)).duplicate());
+    assertEquals(1, version());
+  }
+
+  @Test
+  void aLookupReturnsTheRecordedResultAndDoesNotUseUpTheKey() {
+    var lookup = keyed("a", new SessionOperation.Resolve(0, 0));
+    assertFalse(((Result.Resolved) run(lookup).result()).applied());
+    Result applied = run(keyed("a", PUT)).result();
+    assertEquals(1, version());
+    assertEquals(applied, run(lookup).result());
+  }
+
+  @Test
+  void eachUserHasSeparateKeys() {
+    for (String user : List.of("", "alice", "bob")) {
+      assertFalse(run(keyed("a", PUT).by(Requester.of(user, false))).duplicate());
+    }
+    assertTrue(run(keyed("a", PUT).by(Requester.of("bob", true))).duplicate());
+    assertEquals(3, version());
+  }
+
+  @Test
+  void aRejectedWriteIsNotAppliedByALaterAttempt() {
+    var conditional = keyed("a", new KvOperation.Delete(KEY, Precondition.version(1), false));
+    Result rejected = run(conditional).result();
+    assertTrue(rejected.isRejection());
+    driver.run(PUT);
+    assertEquals(rejected, run(conditional).result());
+    assertEquals(1, version());
+  }
+
+  @Test
+  void aKeyIsKeptForAnHourAndThenLeavesNoRecords() {
+    run(keyed("a", PUT));
+    run(keyed("b", PUT).by(Requester.of("alice", false)));
+    driver.timeMs += IdempotencyTable.RETENTION_MS - 5;
+    driver.run(EXPIRE);
+    assertTrue(run(keyed("a", PUT)).duplicate());
+
+    driver.timeMs += 1010;
+    assertFalse(run(keyed("a", PUT)).duplicate(), "an expired key can be used again");
+    driver.run(EXPIRE);
+    assertTrue(driver.engine.nextIdempotencyExpiryMs() > driver.timeMs);
+    assertTrue(run(keyed("a", PUT)).duplicate());
+
+    driver.timeMs = driver.engine.nextIdempotencyExpiryMs();
+    driver.run(EXPIRE);
+    assertEquals(Long.MAX_VALUE, driver.engine.nextIdempotencyExpiryMs());
+    assertEquals(0, storedRecords());
+  }
+
+  @Test
+  void cleanupStopsAtItsLimitAndAtTheWorkBudget() {
+    driver.run(new KvOperation.Put(KEY, Bytes.wrap(new byte[1 << 20])));
+    var read = new KvOperation.Transaction(List.of(), List.of(new KvOperation.Get(KEY)), List.of());
+    IntStream.range(0, 40).forEach(i -> run(keyed("k" + i, read)));
+    driver.timeMs += 2 * IdempotencyTable.RETENTION_MS;
+
+    int before = storedRecords();
+    driver.run(new Command.ExpireIdempotencyKeys(1));
+    assertEquals(before - 2, storedRecords());
+    driver.run(EXPIRE);
+    assertTrue(driver.engine.nextIdempotencyExpiryMs() <= driver.timeMs, "keys remain");
+    driver.run(EXPIRE);
+    assertEquals(0, storedRecords());
+  }
+
+  @Test
+  void aDeferredWriteRecordsNothing() {
+    List<ProposedCommand> puts =
+        IntStream.range(0, 2000).mapToObj(i -> keyed("k" + i, PUT)).toList();
+    var entry = new Entry(Entry.VERSION, driver.timeMs, driver.timeMs, puts, true, 0);
+    assertEquals(
+        Result.Rejected.DEFERRED, driver.engine.apply(1, ++driver.index, entry).getLast().result());
+
+    long before = version();
+    assertFalse(run(puts.getLast()).duplicate());
+    assertEquals(before + 1, version());
+  }
+
+  @Test
+  void aFullQuotaRejectsOnlyNewKeys() {
+    try (RocksStore store = RocksStore.open(directory.resolve("store"), StoreOptions.SMALL)) {
+      var batch = new Batch(store, 1, 1, 0, 0, new RecordHasher());
+      var table = new IdempotencyTable(batch, new IdempotencyTable.Quota(10, 60));
+      table.record("alice", key("a"), ResultCodec.encode(new Result.Done()));
+      Result overQuota = table.precheck("alice", key("b")).orElseThrow().result();
+      assertEquals(Result.Reason.OVERLOADED, Driver.reason(overQuota));
+      assertTrue(table.precheck("alice", key("a")).orElseThrow().duplicate());
+      assertTrue(table.precheck("bob", key("a")).isEmpty());
+
+      table.record("bob", key("a"), ResultCodec.encode(new Result.Done()));
+      assertTrue(table.precheck("carol", key("a")).isPresent());
+    }
+  }
+
+  @Test
+  void theKeyAndTheUserSurviveTheLog() {
+    var entry = new Entry(1, 2, List.of(keyed("a", PUT).by(Requester.of("alice", false))));
+    assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
+  }
+
+  @Test
+  void rejectsInvalidKeys() {
+    for (String key : List.of("", "é", "a\0b", "k".repeat(256))) {
+      assertThrows(InvalidCommandException.class, () -> key(key));
+    }
+    assertThrows(
+        InvalidCommandException.class, () -> new ProposedCommand(1, 1, 0, PUT).with(key("a")));
+    assertThrows(InvalidCommandException.class, () -> new Entry(8, 1, 1, List.of(keyed("a", PUT))));
+  }
+}
