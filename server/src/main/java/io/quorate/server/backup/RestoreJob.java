@@ -8,12 +8,12 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.replication.snapshot.EngineCheckpointFactory;
 import io.quorate.server.storage.datadir.DataDirectoryBuilder;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.Keyspace;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -186,7 +186,7 @@ public final class RestoreJob {
   }
 
   private void requireSupportedVersion() {
-    if (backup.stateFormat() > EngineCheckpointFactory.FORMAT
+    if (backup.stateFormat() > Keyspace.FORMAT
         || backup.entryVersion() > Entry.VERSION) {
       throw RequestException.refused(
           "backup %s was created by a newer version of Quorate; use that version to restore it"

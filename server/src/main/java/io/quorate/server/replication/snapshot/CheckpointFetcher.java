@@ -11,6 +11,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.storage.disk.UsableSpace;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -328,11 +329,11 @@ public final class CheckpointFetcher implements AutoCloseable {
           "the sender offered a checkpoint at %s, but %s or later is required"
               .formatted(manifest.position(), requirement.description()));
     }
-    if (manifest.format() > EngineCheckpointFactory.FORMAT) {
+    if (manifest.format() > Keyspace.FORMAT) {
       source.close(address, manifest.id());
       throw new IOException(
           "the sender offered a checkpoint in format %d, but this version supports only formats up to %d"
-              .formatted(manifest.format(), EngineCheckpointFactory.FORMAT));
+              .formatted(manifest.format(), Keyspace.FORMAT));
     }
   }
 

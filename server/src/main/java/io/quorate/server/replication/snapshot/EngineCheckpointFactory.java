@@ -19,12 +19,6 @@ import org.slf4j.LoggerFactory;
 public final class EngineCheckpointFactory implements CheckpointFactory {
   private static final Logger LOG = LoggerFactory.getLogger(EngineCheckpointFactory.class);
 
-  /**
-   * The format version of transferred checkpoints. A receiver rejects a newer version before it
-   * downloads any file.
-   */
-  public static final int FORMAT = Keyspace.FORMAT;
-
   private final BiFunction<Path, String, Checkpoint> createCheckpoint;
   private final BiFunction<Path, String, List<List<Path>>> indexes;
 
@@ -53,7 +47,7 @@ public final class EngineCheckpointFactory implements CheckpointFactory {
     for (Checkpoint.CheckpointFile file : checkpoint.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));
     }
-    return new Contents(FORMAT, checkpoint.applied(), files);
+    return new Contents(Keyspace.FORMAT, checkpoint.applied(), files);
   }
 
   @Override
