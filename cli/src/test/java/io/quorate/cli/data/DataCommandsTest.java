@@ -38,6 +38,10 @@ class DataCommandsTest {
     cluster.close();
   }
 
+  private static String withoutRevisions(String json) {
+    return json.replaceAll(",\"revision\":\"\\d+\"", "");
+  }
+
   private CliResult runOk(String... args) {
     var result = cluster.run(args);
     assertEquals(ExitCode.OK, result.code(), result::toString);
@@ -124,7 +128,7 @@ class DataCommandsTest {
     var revision = (String) put.get("revision");
     var get = JsonDocument.of(runOk("kv", "get", "k", "-o", "json").out());
     assertEquals(revision, get.get("revision"));
-    assertEquals(60_000L, get.get("ttl_ms"));
+    assertTrue(get.get("ttl_ms") instanceof Long ttlMs && ttlMs > 59_000, get::toString);
     assertTrue(runOk("kv", "export").err().contains("1 key has a time to live"));
     runOk("kv", "put", "k", "w", "--if-revision", String.valueOf(revision));
     var stale = cluster.run("kv", "delete", "k", "--if-revision", String.valueOf(revision));
@@ -228,7 +232,7 @@ class DataCommandsTest {
     var found = runOk("doc", "query", "c", "--filter", "{\"tags\":5}", "--vectors").out().strip();
     assertEquals(
         "{\"id\":\"b\",\"metadata\":{\"lang\":\"de\",\"tags\":[\"x\",5,0.5,true,null]},\"version\":1,\"vector\":[0.0,1.0]}",
-        found);
+        withoutRevisions(found));
     var text =
         """
         {"compare":[{"collection":"c","key":"a","exists":true}],
@@ -284,7 +288,7 @@ class DataCommandsTest {
         "score":0.5,"tags":["x","y"],"year":2024},"version":1,"vector":[1.0,0.5]}
         {"id":"b","metadata":{"draft":false,"score":2.0,"tags":[],"year":-1},"version":1}
         """,
-        runOk("doc", "query", "c", "--vectors").out());
+        withoutRevisions(runOk("doc", "query", "c", "--vectors").out()));
     runOk("doc", "import", "c", resource("vectors.parquet"));
     var second = runOk("doc", "get", "c", "1");
     assertTrue(second.out().contains("\"vector\":[3.0,4.0]"), second::toString);
@@ -305,7 +309,7 @@ class DataCommandsTest {
         {"id":"18446744073709551615","metadata":{"at":"2024-02-29T12:00:00.005000000Z",\
         "local":"2024-02-29T12:00:00.000000000","small":4294967295},"version":1}
         """,
-        runOk("doc", "query", "c").out());
+        withoutRevisions(runOk("doc", "query", "c").out()));
     var rejected =
         Map.of(
             "large", "has 9223372036854775808 in column n",

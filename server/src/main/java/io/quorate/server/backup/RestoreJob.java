@@ -186,8 +186,7 @@ public final class RestoreJob {
   }
 
   private void requireSupportedVersion() {
-    if (backup.stateFormat() > Keyspace.FORMAT
-        || backup.entryVersion() > Entry.VERSION) {
+    if (backup.stateFormat() > Keyspace.FORMAT || backup.entryVersion() > Entry.VERSION) {
       throw RequestException.refused(
           "backup %s was created by a newer version of Quorate; use that version to restore it"
               .formatted(backup.id()));
