@@ -35,6 +35,7 @@ public sealed interface Command {
           ExpireSessions _,
           ExpireIdempotencyKeys _,
           DeleteDropped _,
+          MaintainIndexes _,
           DigestMark _ ->
           true;
       case RegisterNode _,
@@ -77,6 +78,17 @@ public sealed interface Command {
     @Override
     public int minEntryVersion() {
       return Entry.DOCUMENTS;
+    }
+  }
+
+  /**
+   * Continues to build an added index or to delete a dropped one. It processes at most {@code limit}
+   * documents or index records.
+   */
+  record MaintainIndexes(int limit) implements Command {
+    @Override
+    public int minEntryVersion() {
+      return Entry.DOCUMENT_UPDATES;
     }
   }
 

@@ -3,7 +3,9 @@ package io.quorate.command;
 import com.google.protobuf.CodedOutputStream;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Fields;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,44 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
+      if (collection.hasEmbedder()) {
+        return Entry.DOCUMENT_UPDATES;
+      }
       return collection.getTextFieldsCount() > 0 ? Entry.TEXT_FIELDS : Entry.DOCUMENTS;
+    }
+  }
+
+  /**
+   * Changes the indexes or the embedder of a collection. Adding an existing index has no effect.
+   *
+   * @param embedder the new embedder, an empty message to remove it, or null to keep it
+   */
+  record AlterCollection(
+      String name,
+      List<String> addIndexes,
+      List<String> dropIndexes,
+      @Nullable EmbedderConfig embedder)
+      implements DocumentOperation {
+    public AlterCollection {
+      DocumentValidator.checkCollectionName(name);
+      addIndexes = List.copyOf(addIndexes);
+      dropIndexes = List.copyOf(dropIndexes);
+      DocumentValidator.checkFieldNames("indexes", addIndexes, Limits.FIELD_INDEXES);
+      DocumentValidator.checkFieldNames("indexes", dropIndexes, Limits.FIELD_INDEXES);
+      if (!Collections.disjoint(addIndexes, dropIndexes)) {
+        throw new InvalidCommandException("an index cannot be both added and dropped");
+      }
+      if (addIndexes.isEmpty() && dropIndexes.isEmpty() && embedder == null) {
+        throw new InvalidCommandException("specify indexes to add or drop, or an embedder");
+      }
+      if (embedder != null && embedder.getSerializedSize() > 0) {
+        embedder = DocumentValidator.normalize(embedder);
+      }
+    }
+
+    @Override
+    public int minEntryVersion() {
+      return Entry.DOCUMENT_UPDATES;
     }
   }
 
@@ -55,11 +94,12 @@ public sealed interface DocumentOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      return Math.max(
-          precondition.minEntryVersion(),
-          documents.isEmpty() || repeatedId(documents) != null
-              ? Entry.FLEXIBLE_BATCHES
-              : Entry.DOCUMENTS);
+      for (Document document : documents) {
+        if (MetadataValueOrder.isNested(document.getMetadata())) {
+          return Entry.DOCUMENT_UPDATES;
+        }
+      }
+      return Math.max(precondition.minEntryVersion(), documents.isEmpty() || repeatedId(documents) != null ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     private static @Nullable String repeatedId(List<Document> documents) {
@@ -116,29 +156,79 @@ public sealed interface DocumentOperation extends Command.Operation {
       checkCount(ids.size());
       filter = DocumentValidator.normalize(filter, true);
       Filter.of(filter);
-      checkSize(bytes(ids, filter));
+      checkSize(size(ids, filter));
     }
 
     @Override
     public int minEntryVersion() {
-      return Math.max(
-          precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
+      if (Filter.of(filter).substringSearches() > 0) {
+        return Entry.DOCUMENT_UPDATES;
+      }
+      return Math.max(precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     @Override
     public int bytes() {
-      return bytes(ids, filter);
+      return size(ids, filter);
     }
 
     @Override
     public int documentCount() {
       return ids.size();
     }
+  }
 
-    private static int bytes(List<String> ids, Fields filter) {
-      return filter.getSerializedSize()
-          + ids.stream().mapToInt(CodedOutputStream::computeStringSizeNoTag).sum();
+  /**
+   * Changes metadata fields of existing documents atomically, and keeps their vectors.
+   *
+   * @param set the values to set, by dotted path
+   * @param unset the dotted paths to remove
+   */
+  record Update(
+      String collection,
+      List<String> ids,
+      Fields set,
+      List<String> unset,
+      Precondition precondition)
+      implements DocumentOperation, KvOperation.Step {
+    public Update {
+      DocumentValidator.checkCollectionName(collection);
+      ids = List.copyOf(ids);
+      unset = List.copyOf(unset);
+      ids.forEach(DocumentValidator::checkDocumentId);
+      checkCount(ids.size());
+      if (new HashSet<>(ids).size() < ids.size()) {
+        throw new InvalidCommandException("the document IDs of an update must be distinct");
+      }
+      if (precondition.absent()) {
+        throw new InvalidCommandException("an update cannot require that a document is absent");
+      }
+      set = DocumentValidator.normalizeUpdate(set, unset);
+      checkSize(size(ids, set) + size(unset));
     }
+
+    @Override
+    public int minEntryVersion() {
+      return Entry.DOCUMENT_UPDATES;
+    }
+
+    @Override
+    public int bytes() {
+      return size(ids, set) + size(unset);
+    }
+
+    @Override
+    public int documentCount() {
+      return ids.size();
+    }
+  }
+
+  private static int size(List<String> ids, Fields fields) {
+    return size(ids) + fields.getSerializedSize();
+  }
+
+  private static int size(List<String> texts) {
+    return texts.stream().mapToInt(CodedOutputStream::computeStringSizeNoTag).sum();
   }
 
   private static void checkSize(int bytes) {

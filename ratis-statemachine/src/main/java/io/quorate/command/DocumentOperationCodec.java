@@ -1,9 +1,11 @@
 package io.quorate.command;
 
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.UpdateDocuments;
 
-/** Converts document puts and deletes to and from protobuf. */
+/** Converts operations on documents and collections to and from protobuf. */
 final class DocumentOperationCodec {
   private DocumentOperationCodec() {}
 
@@ -43,5 +45,47 @@ final class DocumentOperationCodec {
         KvOperationCodec.precondition(wire.hasPrecondition(), wire.getPrecondition()),
         wire.getFilter(),
         wire.getPartial());
+  }
+
+  static UpdateDocuments encode(DocumentOperation.Update update) {
+    var wire =
+        UpdateDocuments.newBuilder()
+            .setCollection(update.collection())
+            .addAllIds(update.ids())
+            .setSet(update.set())
+            .addAllUnset(update.unset());
+    if (!update.precondition().isNone()) {
+      wire.setPrecondition(KvOperationCodec.precondition(update.precondition()));
+    }
+    return wire.build();
+  }
+
+  static DocumentOperation.Update decode(UpdateDocuments wire) {
+    return new DocumentOperation.Update(
+        wire.getCollection(),
+        wire.getIdsList(),
+        wire.getSet(),
+        wire.getUnsetList(),
+        KvOperationCodec.precondition(wire.hasPrecondition(), wire.getPrecondition()));
+  }
+
+  static AlterCollection encode(DocumentOperation.AlterCollection alter) {
+    var wire =
+        AlterCollection.newBuilder()
+            .setName(alter.name())
+            .addAllAddIndexes(alter.addIndexes())
+            .addAllDropIndexes(alter.dropIndexes());
+    if (alter.embedder() != null) {
+      wire.setEmbedder(alter.embedder());
+    }
+    return wire.build();
+  }
+
+  static DocumentOperation.AlterCollection decode(AlterCollection wire) {
+    return new DocumentOperation.AlterCollection(
+        wire.getName(),
+        wire.getAddIndexesList(),
+        wire.getDropIndexesList(),
+        wire.hasEmbedder() ? wire.getEmbedder() : null);
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.command;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
@@ -10,6 +11,7 @@ import io.quorate.proto.v1.Values;
 import java.util.HashSet;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
@@ -21,10 +23,13 @@ final class DocumentValidator {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,128}");
 
   /**
-   * The maximum nesting depth of the values in a filter. One filter level, such as a condition
-   * inside {@code $and}, takes up to four levels of nested values.
+   * The maximum number of objects and lists that enclose a value in a filter. This only limits
+   * recursion; {@link FilterParser} enforces the limit on levels.
    */
-  private static final int MAX_DEPTH = 4 * Filter.MAX_LEVELS;
+  private static final int MAX_FILTER_DEPTH = 4 * Filter.MAX_LEVELS;
+
+  /** Matches an HTTP or HTTPS URL without credentials. */
+  private static final Pattern URL = Pattern.compile("https?://[\\w.:\\[\\]-]+([/?][!-~]*)?");
 
   private DocumentValidator() {}
 
@@ -91,7 +96,15 @@ final class DocumentValidator {
     }
     checkFieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
     checkFieldNames("text fields", collection.getTextFieldsList(), Limits.TEXT_FIELDS);
-    return Collection.newBuilder()
+    var normalized = Collection.newBuilder();
+    if (collection.getEmbedder().getSerializedSize() > 0) {
+      if (collection.getDimension() == 0) {
+        throw new InvalidCommandException(
+            "a collection with an embedder needs a vector dimension, which must be that of the model");
+      }
+      normalized.setEmbedder(normalize(collection.getEmbedder()));
+    }
+    return normalized
         .setName(collection.getName())
         .setDimension(collection.getDimension())
         .setMetric(collection.getMetric())
@@ -100,7 +113,77 @@ final class DocumentValidator {
         .build();
   }
 
-  private static void checkFieldNames(String description, List<String> names, int max) {
+  /** Validates an embedder. Its text field defaults to "text". */
+  static EmbedderConfig normalize(EmbedderConfig embedder) {
+    checkText("embedder URL", embedder.getUrl(), Limits.EMBEDDER_URL_BYTES);
+    if (!URL.matcher(embedder.getUrl()).matches()) {
+      // The message omits the URL, because it may contain a password.
+      throw new InvalidCommandException(
+          "embedder URL must have the form http(s)://HOST[:PORT]/PATH, without a user name or"
+              + " password; credentials belong in the node configuration");
+    }
+    if (!embedder.getModel().isEmpty()) {
+      checkText("embedder model", embedder.getModel(), Limits.FIELD_NAME_BYTES);
+    }
+    String field = embedder.getField().isEmpty() ? "text" : embedder.getField();
+    checkStoredName(field);
+    return EmbedderConfig.newBuilder()
+        .setUrl(embedder.getUrl())
+        .setModel(embedder.getModel())
+        .setField(field)
+        .build();
+  }
+
+  /**
+   * Validates the paths of an update, and returns the normalized values to set. No path may contain
+   * another, so that the order of the changes does not matter.
+   */
+  static Fields normalizeUpdate(Fields set, List<String> unset) {
+    if (set.getFieldsCount() + unset.size() > Limits.UPDATE_PATHS) {
+      throw new TooLargeException(
+          "update has %d paths, but at most %d are allowed"
+              .formatted(set.getFieldsCount() + unset.size(), Limits.UPDATE_PATHS));
+    }
+    unset.forEach(DocumentValidator::checkFieldName);
+    var paths = new TreeSet<>(unset);
+    var normalized = Fields.newBuilder();
+    for (Field field : set.getFieldsList()) {
+      String path = field.getName();
+      checkFieldName(path);
+      String[] names = path.split("\\.", -1);
+      for (String name : names) {
+        checkStoredName(name);
+      }
+      if (!paths.add(path)) {
+        throw new InvalidCommandException("update changes field \"" + path + "\" twice");
+      }
+      normalized
+          .addFieldsBuilder()
+          .setName(path)
+          .setValue(normalize(path, field.getValue(), false, names.length - 1));
+    }
+    for (String path : paths) {
+      String inner = paths.ceiling(path + ".");
+      if (inner != null && inner.startsWith(path + ".")) {
+        throw new InvalidCommandException(
+            "update cannot change both \"%s\" and \"%s\"".formatted(path, inner));
+      }
+    }
+    return normalized.build();
+  }
+
+  private static void checkStoredName(String name) {
+    checkFieldName(name);
+    if (name.startsWith("$")) {
+      throw new InvalidCommandException(
+          "a metadata field name must not begin with $, which is reserved for filter operators;"
+              + " found \""
+              + name
+              + "\"");
+    }
+  }
+
+  static void checkFieldNames(String description, List<String> names, int max) {
     if (new HashSet<>(names).size() < names.size() || names.size() > max) {
       throw new InvalidCommandException(
           "a collection may have at most %d %s, and their names must be distinct; found %s"
@@ -149,24 +232,21 @@ final class DocumentValidator {
   /**
    * Validates and normalizes document metadata or a filter.
    *
-   * @param allowObjects whether values may be nested objects, which only filters allow
+   * @param isFilter whether the fields are a filter, which has other limits than metadata
    */
-  static Fields normalize(Fields fields, boolean allowObjects) {
-    return normalize(fields, allowObjects, 0);
+  static Fields normalize(Fields fields, boolean isFilter) {
+    return normalize(fields, isFilter, 0);
   }
 
-  private static Fields normalize(Fields fields, boolean allowObjects, int depth) {
+  private static Fields normalize(Fields fields, boolean isFilter, int depth) {
     var sorted = new TreeMap<String, Field>();
     for (Field field : fields.getFieldsList()) {
-      checkFieldName(field.getName());
-      if (!allowObjects && field.getName().startsWith("$")) {
-        throw new InvalidCommandException(
-            "a metadata field name must not begin with $, which is reserved for filter operators;"
-                + " found \""
-                + field.getName()
-                + "\"");
+      if (isFilter) {
+        checkFieldName(field.getName());
+      } else {
+        checkStoredName(field.getName());
       }
-      Value value = normalize(field.getName(), field.getValue(), allowObjects, true, depth + 1);
+      Value value = normalize(field.getName(), field.getValue(), isFilter, depth);
       Field normalized = Field.newBuilder().setName(field.getName()).setValue(value).build();
       if (sorted.put(field.getName(), normalized) != null) {
         throw new InvalidCommandException("duplicate field \"" + field.getName() + "\"");
@@ -175,11 +255,14 @@ final class DocumentValidator {
     return Fields.newBuilder().addAllFields(sorted.values()).build();
   }
 
-  private static Value normalize(
-      String name, Value value, boolean allowObjects, boolean allowLists, int depth) {
-    if (depth > MAX_DEPTH) {
+  /** Normalizes a value that is enclosed by {@code depth} objects and lists. */
+  private static Value normalize(String name, Value value, boolean isFilter, int depth) {
+    if (depth > (isFilter ? MAX_FILTER_DEPTH : Limits.METADATA_DEPTH)) {
       throw new InvalidCommandException(
-          "a filter may be nested at most " + Filter.MAX_LEVELS + " levels deep");
+          isFilter
+              ? "a filter may be nested at most " + Filter.MAX_LEVELS + " levels deep"
+              : "field \"%s\" is nested more than %d levels deep"
+                  .formatted(name, Limits.METADATA_DEPTH));
     }
     var normalized = Value.newBuilder();
     switch (value.getKindCase()) {
@@ -198,35 +281,18 @@ final class DocumentValidator {
       }
       case BOOLEAN -> normalized.setBoolean(value.getBoolean());
       case LIST -> {
-        if (!allowLists) {
-          throw new InvalidCommandException(
-              "field \"" + name + "\" contains a nested list; use a flat list");
-        }
-        if (!allowObjects && value.getList().getValuesCount() > Limits.LIST_VALUES) {
+        if (!isFilter && value.getList().getValuesCount() > Limits.LIST_VALUES) {
           throw new TooLargeException(
               "field \"%s\" has a list of %d values, but at most %d are allowed"
                   .formatted(name, value.getList().getValuesCount(), Limits.LIST_VALUES));
         }
         var list = Values.newBuilder();
         for (Value element : value.getList().getValuesList()) {
-          list.addValues(normalize(name, element, allowObjects, false, depth + 1));
+          list.addValues(normalize(name, element, isFilter, depth + 1));
         }
         normalized.setList(list);
       }
-      case OBJECT -> {
-        if (!allowObjects) {
-          throw new InvalidCommandException(
-              "field \"%s\" contains a nested object; use a field for each of its values, such as \"%s.%s\""
-                  .formatted(
-                      name,
-                      name,
-                      value.getObject().getFieldsList().stream()
-                          .findFirst()
-                          .map(Field::getName)
-                          .orElse("x")));
-        }
-        normalized.setObject(normalize(value.getObject(), true, depth + 1));
-      }
+      case OBJECT -> normalized.setObject(normalize(value.getObject(), isFilter, depth + 1));
       case KIND_NOT_SET -> {
         if (!value.getUnknownFields().isEmpty()) {
           throw new InvalidCommandException(

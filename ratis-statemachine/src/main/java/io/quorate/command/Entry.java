@@ -103,6 +103,12 @@ public record Entry(
    */
   public static final int REVISIONS = 9;
 
+  /**
+   * The first log entry format version that supports nested metadata, {@code $contains} in deletes,
+   * document updates, embedders, and changes to the indexes of a collection.
+   */
+  public static final int DOCUMENT_UPDATES = 9;
+
   public Entry {
     if (version < 1 || version > VERSION) {
       throw new UnknownEntryVersionException(version);

@@ -130,6 +130,7 @@ public final class EntryCodec {
       case Command.DeleteDropped(int limit) -> wire.getDeleteDroppedBuilder().setLimit(limit);
       case Command.ExpireIdempotencyKeys(int limit) ->
           wire.getExpireIdempotencyKeysBuilder().setLimit(limit);
+      case Command.MaintainIndexes(int limit) -> wire.getMaintainIndexesBuilder().setLimit(limit);
       case Command.RegisterNode node -> wire.setRegisterNode(ClusterCodec.encode(node));
       case Command.ForgetNode node ->
           wire.getForgetNodeBuilder().setId(node.id()).setRemoved(node.removed());
@@ -153,6 +154,7 @@ public final class EntryCodec {
       case DELETE_DROPPED -> new Command.DeleteDropped(wire.getDeleteDropped().getLimit());
       case EXPIRE_IDEMPOTENCY_KEYS ->
           new Command.ExpireIdempotencyKeys(wire.getExpireIdempotencyKeys().getLimit());
+      case MAINTAIN_INDEXES -> new Command.MaintainIndexes(wire.getMaintainIndexes().getLimit());
       case REGISTER_NODE -> ClusterCodec.decode(wire.getRegisterNode());
       case FORGET_NODE ->
           new Command.ForgetNode(wire.getForgetNode().getId(), wire.getForgetNode().getRemoved());
@@ -162,8 +164,7 @@ public final class EntryCodec {
       case NOOP -> new Command.Noop();
       case SET_REPLICAS -> new Command.SetReplicas(ClusterCodec.decode(wire.getSetReplicas()));
       case AUTH_CHANGE -> new Command.ChangeAuth(wire.getAuthChange());
-      // TODO(49): implement MAINTAIN_INDEXES.
-      case MAINTAIN_INDEXES, KIND_NOT_SET ->
+      case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "log command is empty or has a type that this version does not support");
     };

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 public sealed interface Filter {
   int MAX_LEVELS = 8;
   int MAX_COMPARISONS = 256;
+  int MAX_SUBSTRING_SEARCHES = 16;
 
   /** The maximum total number of values in all lists of a filter. */
   int MAX_VALUES = 1000;
@@ -26,13 +27,22 @@ public sealed interface Filter {
 
   boolean matches(SortedMetadata metadata);
 
-  /** Returns the names of the metadata fields that the filter reads. */
+  /** Returns the paths of the metadata fields that the filter reads. */
   default Stream<String> fields() {
+    return comparisons().map(Comparison::field);
+  }
+
+  /** Returns the number of {@code $contains} comparisons, each of which reads entire strings. */
+  default long substringSearches() {
+    return comparisons().filter(comparison -> comparison.operator() == Operator.CONTAINS).count();
+  }
+
+  private Stream<Comparison> comparisons() {
     return switch (this) {
-      case And and -> and.parts().stream().flatMap(Filter::fields);
-      case Or or -> or.parts().stream().flatMap(Filter::fields);
-      case Not not -> not.part().fields();
-      case Comparison comparison -> Stream.of(comparison.field());
+      case And and -> and.parts().stream().flatMap(Filter::comparisons);
+      case Or or -> or.parts().stream().flatMap(Filter::comparisons);
+      case Not not -> not.part().comparisons();
+      case Comparison comparison -> Stream.of(comparison);
     };
   }
 
@@ -62,7 +72,8 @@ public sealed interface Filter {
     LT,
     LTE,
     EXISTS,
-    ALL;
+    ALL,
+    CONTAINS;
 
     private final String token = "$" + name().toLowerCase(Locale.ROOT);
 
@@ -72,6 +83,11 @@ public sealed interface Filter {
     }
 
     static Operator of(String field, String token) {
+      if (!token.startsWith("$")) {
+        throw new InvalidCommandException(
+            "filter on field \"%s\" compares with an object; to test a nested field, use the path \"%s.%s\""
+                .formatted(field, field, token));
+      }
       return Arrays.stream(values())
           .filter(candidate -> candidate.token.equals(token))
           .findFirst()
@@ -85,10 +101,6 @@ public sealed interface Filter {
                               Arrays.stream(values())
                                   .map(candidate -> candidate.token)
                                   .collect(Collectors.joining(", ")))));
-    }
-
-    boolean takesList() {
-      return this == IN || this == NIN || this == ALL;
     }
   }
 
@@ -161,7 +173,12 @@ public sealed interface Filter {
         case GT, GTE, LT, LTE -> found != null && anyInRange(found);
         case EXISTS -> (found != null) == values.getFirst().getBoolean();
         case ALL -> found != null && countCommon(found) == values.size();
+        case CONTAINS -> found != null && found.stream().anyMatch(this::containsOperand);
       };
+    }
+
+    private boolean containsOperand(Value value) {
+      return value.hasText() && Substrings.contains(value.getText(), values.getFirst().getText());
     }
 
     private int countCommon(List<Value> found) {

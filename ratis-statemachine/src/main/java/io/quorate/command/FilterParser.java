@@ -9,6 +9,7 @@ import java.util.List;
 /** Parses a {@link Filter} and enforces its size limits. An instance parses a single filter. */
 final class FilterParser {
   private int comparisons;
+  private int substringSearches;
   private int values;
 
   Filter parse(Fields fields, int level) {
@@ -78,9 +79,15 @@ final class FilterParser {
       throw new InvalidCommandException(
           "a filter may have at most " + Filter.MAX_COMPARISONS + " comparisons");
     }
+    if (operator == Filter.Operator.CONTAINS
+        && ++substringSearches > Filter.MAX_SUBSTRING_SEARCHES) {
+      throw new InvalidCommandException(
+          "a filter may use $contains at most " + Filter.MAX_SUBSTRING_SEARCHES + " times");
+    }
     boolean validType =
         switch (operator) {
           case EXISTS -> value.hasBoolean();
+          case CONTAINS -> value.hasText();
           case IN, NIN, ALL -> value.hasList();
           default -> !value.hasList();
         };
@@ -99,9 +106,12 @@ final class FilterParser {
               .formatted(
                   operator.token(),
                   field,
-                  operator == Filter.Operator.EXISTS
-                      ? "true or false"
-                      : operator.takesList() ? "a list of values" : "a single value"));
+                  switch (operator) {
+                    case EXISTS -> "true or false";
+                    case CONTAINS -> "a string";
+                    case IN, NIN, ALL -> "a list of values";
+                    default -> "a single value";
+                  }));
     }
     return new Filter.Comparison(field, operator, operands);
   }

@@ -132,6 +132,8 @@ final class KvOperationCodec {
       case DocumentOperation.Put put -> wire.setPutDocuments(DocumentOperationCodec.encode(put));
       case DocumentOperation.Delete delete ->
           wire.setDeleteDocuments(DocumentOperationCodec.encode(delete));
+      case DocumentOperation.Update update ->
+          wire.setUpdateDocuments(DocumentOperationCodec.encode(update));
     }
     return wire.build();
   }
@@ -144,8 +146,8 @@ final class KvOperationCodec {
       case GET -> new Get(bytes(wire.getGet().getKey()));
       case PUT_DOCUMENTS -> DocumentOperationCodec.decode(wire.getPutDocuments());
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
-      // TODO(49): implement UPDATE_DOCUMENTS.
-      case UPDATE_DOCUMENTS, KIND_NOT_SET ->
+      case UPDATE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getUpdateDocuments());
+      case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "transaction operation is empty or has a type that this version does not support");
     };

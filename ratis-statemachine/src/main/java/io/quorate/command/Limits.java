@@ -37,6 +37,14 @@ public final class Limits {
   public static final int DOCUMENT_ID_BYTES = 512;
   public static final int FIELD_NAME_BYTES = 256;
 
+  /** The maximum number of objects and lists that enclose a value within a metadata field. */
+  public static final int METADATA_DEPTH = 16;
+
+  /** The maximum number of paths that one update sets and removes. */
+  public static final int UPDATE_PATHS = 1000;
+
+  public static final int EMBEDDER_URL_BYTES = 2048;
+
   /** The maximum number of values in a list-valued metadata field. */
   public static final int LIST_VALUES = 1000;
 

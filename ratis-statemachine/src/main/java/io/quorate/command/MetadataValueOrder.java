@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Strings are compared by code point.
  */
 public final class MetadataValueOrder {
-  /** The ordering of scalar values. Lists are not supported. */
+  /** The ordering of scalar values. Lists and objects sort last, and are equal to each other. */
   public static final Comparator<Value> ORDER = MetadataValueOrder::compare;
 
   private MetadataValueOrder() {}
@@ -135,6 +135,18 @@ public final class MetadataValueOrder {
       count += count(field.getValue());
     }
     return count;
+  }
+
+  /** Returns whether any field contains an object, or a list within a list. */
+  static boolean isNested(Fields fields) {
+    for (Field field : fields.getFieldsList()) {
+      for (Value element : elements(field.getValue())) {
+        if (element.hasObject() || element.hasList()) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private static int count(Value value) {

@@ -41,6 +41,10 @@ public final class OperationCodec {
       case DocumentOperation.Put put -> wire.setPutDocuments(DocumentOperationCodec.encode(put));
       case DocumentOperation.Delete delete ->
           wire.setDeleteDocuments(DocumentOperationCodec.encode(delete));
+      case DocumentOperation.Update update ->
+          wire.setUpdateDocuments(DocumentOperationCodec.encode(update));
+      case DocumentOperation.AlterCollection alter ->
+          wire.setAlterCollection(DocumentOperationCodec.encode(alter));
     }
     return wire.build();
   }
@@ -69,8 +73,9 @@ public final class OperationCodec {
           new DocumentOperation.DropCollection(wire.getDropCollection().getName());
       case PUT_DOCUMENTS -> DocumentOperationCodec.decode(wire.getPutDocuments());
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
-      // TODO(49): implement UPDATE_DOCUMENTS, ALTER_COLLECTION.
-      case UPDATE_DOCUMENTS, ALTER_COLLECTION, KIND_NOT_SET ->
+      case UPDATE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getUpdateDocuments());
+      case ALTER_COLLECTION -> DocumentOperationCodec.decode(wire.getAlterCollection());
+      case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "the operation is empty or has a type that this version does not support");
     };

@@ -44,7 +44,7 @@ public sealed interface Result {
       implements Result {}
 
   /**
-   * The result of creating or dropping a collection, including the collection's create index and
+   * The result of creating, altering or dropping a collection, including the collection's create index and
    * document count.
    */
   record CollectionDone(Collection collection) implements Result {}
@@ -54,6 +54,13 @@ public sealed interface Result {
     public DocumentsPut {
       versions = List.copyOf(versions);
       createIndexes = List.copyOf(createIndexes);
+    }
+  }
+
+  /** The new version of each updated document, in request order. */
+  record DocumentsUpdated(List<Long> versions) implements Result {
+    public DocumentsUpdated {
+      versions = List.copyOf(versions);
     }
   }
 

@@ -96,6 +96,8 @@ public final class ResultCodec {
           wire.getPutDocumentsBuilder().addAllVersions(versions).addAllCreateIndexes(createIndexes);
       case Result.DocumentsDeleted(int deleted, int remaining) ->
           wire.getDeleteDocumentsBuilder().setDeleted(deleted).setRemaining(remaining);
+      case Result.DocumentsUpdated(List<Long> versions) ->
+          wire.getUpdateDocumentsBuilder().addAllVersions(versions);
       case Result.Done() -> wire.getEmptyBuilder();
     }
     return wire.build();
@@ -169,8 +171,9 @@ public final class ResultCodec {
           new Result.DocumentsDeleted(
               wire.getDeleteDocuments().getDeleted(), wire.getDeleteDocuments().getRemaining());
       case EMPTY -> new Result.Done();
-      // TODO(49): implement UPDATE_DOCUMENTS.
-      case UPDATE_DOCUMENTS, KIND_NOT_SET ->
+      case UPDATE_DOCUMENTS ->
+          new Result.DocumentsUpdated(wire.getUpdateDocuments().getVersionsList());
+      case KIND_NOT_SET ->
           throw new InvalidCommandException(
               "the result is empty or has a type that this version does not support");
     };

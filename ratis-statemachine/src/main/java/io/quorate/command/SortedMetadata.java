@@ -13,25 +13,26 @@ import org.jspecify.annotations.Nullable;
  * evaluated on the apply thread and blocks all other commands. Not thread-safe.
  */
 public final class SortedMetadata {
-  private final Fields fields;
+  private final MetadataPaths paths;
   private final Map<String, List<Value>> lists = new TreeMap<>();
 
   SortedMetadata(Fields fields) {
-    this.fields = fields;
+    this.paths = new MetadataPaths(fields);
   }
 
   /**
-   * Returns the values of a field, sorted and without duplicates, or null if the field does not
+   * Returns the values at a dotted path, sorted and without duplicates, or null if the path does not
    * exist.
    */
-  @Nullable List<Value> values(String name) {
-    Value found = MetadataValueOrder.find(fields, name);
+  @Nullable List<Value> values(String path) {
+    List<Value> found = lists.get(path);
     if (found == null) {
-      return null;
+      found = paths.values(path);
+      if (found != null && found.size() > 1) {
+        found = MetadataValueOrder.sorted(found);
+        lists.put(path, found);
+      }
     }
-    return found.hasList()
-        ? lists.computeIfAbsent(
-            name, _ -> MetadataValueOrder.sorted(MetadataValueOrder.elements(found)))
-        : List.of(found);
+    return found;
   }
 }

@@ -24,7 +24,8 @@ public interface DocumentChangeListener {
    */
   void deleted(String collection, Document document, Hash128 vector);
 
-  void created(Collection collection);
+  /** Reports that a collection was created or altered. */
+  void defined(Collection collection);
 
   void dropped(Collection collection);
 }

@@ -6,9 +6,11 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
+import io.quorate.command.MetadataPaths;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.TooLargeException;
 import io.quorate.proto.v1.CollectionList;
+import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.Field;
@@ -223,6 +225,31 @@ public final class DocumentQuery {
     return list.build();
   }
 
+  /**
+   * Counts the documents that match the request's filter.
+   *
+   * @param pause a callback that is invoked periodically and may throw to cancel the query
+   */
+  public static long count(StateReader state, CountDocuments request, Runnable pause) {
+    Filter filter = Filter.of(request.getFilter());
+    StoredCollection collection = collection(state, request.getCollection());
+    if (request.getFilter().getFieldsCount() == 0) {
+      return collection.documents(state);
+    }
+    long[] count = {0};
+    visit(
+        state,
+        collection,
+        filter,
+        Bytes.EMPTY,
+        pause,
+        (id, document, metadata) -> {
+          count[0]++;
+          return true;
+        });
+    return count[0];
+  }
+
   static int limit(int requested, int defaultLimit) {
     if (requested < 0 || requested > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
@@ -327,8 +354,7 @@ public final class DocumentQuery {
 
     Field sortKey(String id, Fields metadata) {
       Field.Builder sortKey = Field.newBuilder().setName(id);
-      Value found = field.isEmpty() ? null : MetadataValueOrder.find(metadata, field);
-      List<Value> values = found == null ? List.of() : MetadataValueOrder.elements(found);
+      List<Value> values = new MetadataPaths(metadata).scalars(field);
       if (!values.isEmpty()) {
         sortKey.setValue(truncated(values.getFirst()));
       }

@@ -4,10 +4,12 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.MetadataPaths;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
@@ -122,9 +124,16 @@ record DocumentRecord(
     }
   }
 
+  /** Decodes the fields that contain the given paths, and counts that as work of a log entry. */
+  Fields fields(Set<String> paths, Batch batch) {
+    // A log without revisions has no nested metadata either. Decoding the roots of dotted paths
+    // would change the work that its entries count.
+    return fields(batch.revision() == 0 ? paths : MetadataPaths.withRoots(paths), batch.budget());
+  }
+
   /**
-   * Decodes only the named fields. The others are skipped, so the cost does not depend on how many
-   * values they have.
+   * Decodes only the named top-level fields. The others are skipped, so the cost does
+   * not depend on how many values they have.
    */
   Fields fields(Set<String> names, WorkBudget budget) {
     var selected = Fields.newBuilder();

@@ -1,7 +1,6 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.Filter;
@@ -10,6 +9,7 @@ import io.quorate.command.Precondition;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
@@ -20,11 +20,7 @@ import io.quorate.store.Keyspace;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -81,16 +77,43 @@ public final class DocumentTable {
     if (options.getTextFieldsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
       options = options.toBuilder().setAnalyzer(2).build();
     }
-    batch.put(
-        ColumnFamily.DOCUMENT,
-        Keyspace.collection(name),
-        new StoredCollection(number, options).encode());
-    effects.created(options);
+    new StoredCollection(number, options).write(batch);
+    effects.defined(options);
     return new Result.CollectionDone(options);
   }
 
+  /** Alters a collection. If the result is a rejection, the caller must roll back the batch. */
+  public Result alter(DocumentOperation.AlterCollection alter) {
+    StoredCollection collection = StoredCollection.find(batch, alter.name());
+    if (collection == null) {
+      return collectionNotFound(alter.name());
+    }
+    Collection.Builder options = collection.options().toBuilder();
+    EmbedderConfig embedder = alter.embedder();
+    if (embedder != null && embedder.getUrl().isEmpty()) {
+      options.clearEmbedder();
+    } else if (embedder != null) {
+      if (options.getDimension() == 0) {
+        return new Result.Rejected(
+            Result.Reason.INVALID,
+            "collection " + alter.name() + " has no vectors, so it cannot have an embedder",
+            0);
+      }
+      options.setEmbedder(embedder);
+    }
+    Result rejection = new IndexMaintenance(batch).alter(collection, alter, options);
+    if (rejection != null) {
+      return rejection;
+    }
+    var altered = new StoredCollection(collection.number(), options.build());
+    altered.write(batch);
+    Collection description = altered.describe(batch);
+    effects.defined(description);
+    return new Result.CollectionDone(description);
+  }
+
   /**
-   * Drops a collection. Its documents become invisible immediately, and {@link #deleteDropped}
+   * Drops a collection. Its documents become invisible immediately, and {@link DroppedCollections}
    * deletes them later.
    */
   public Result drop(DocumentOperation.DropCollection drop) {
@@ -104,74 +127,6 @@ public final class DocumentTable {
     Collection dropped = collection.describe(batch);
     effects.dropped(dropped);
     return new Result.CollectionDone(dropped);
-  }
-
-  /**
-   * Deletes records of a dropped collection, up to the command's limit. The last deleted key is
-   * stored as a cursor, because scanning from the start would get slower with every deleted record.
-   */
-  public Result deleteDropped(Command.DeleteDropped command) {
-    batch.scanPrefix(
-        ColumnFamily.DOCUMENT,
-        Keyspace.DROPPED,
-        (key, value) -> {
-          deleteDropped(key, value.bytes(), command.limit());
-          return false;
-        });
-    return new Result.Done();
-  }
-
-  /**
-   * Deletes the next chunk of records of one dropped collection.
-   *
-   * @param cursor the cursor: an index into {@code prefixes} followed by the last key deleted under
-   *     that prefix, or empty for the first chunk
-   */
-  private void deleteDropped(Bytes droppedKey, Bytes cursor, int limit) {
-    long number = Keyspace.firstNumber(droppedKey);
-    var prefixes =
-        List.of(
-            Map.entry(ColumnFamily.DOCUMENT, Keyspace.documents(number)),
-            Map.entry(ColumnFamily.DOCUMENT, Keyspace.fieldIndexes(number)),
-            Map.entry(ColumnFamily.DOCUMENT, Keyspace.documentsByVector(number)),
-            Map.entry(ColumnFamily.VECTOR, Keyspace.vectors(number)));
-    int remaining = limit;
-    for (int i = cursor.isEmpty() ? 0 : cursor.array()[0]; i < prefixes.size(); i++) {
-      ColumnFamily columnFamily = prefixes.get(i).getKey();
-      Bytes prefix = prefixes.get(i).getValue();
-      boolean isStart = cursor.isEmpty() || cursor.array()[0] < i;
-      SortedMap<Bytes, Hash128> keys =
-          keys(columnFamily, isStart ? prefix : cursor.from(1), prefix.prefixEnd(), remaining);
-      keys.forEach((key, hash) -> batch.delete(columnFamily, key, hash));
-      remaining -= keys.size();
-      if (remaining == 0 || (!keys.isEmpty() && budget.isExhausted())) {
-        batch.put(
-            ColumnFamily.DOCUMENT,
-            droppedKey,
-            Bytes.wrap(new byte[] {(byte) i}).concat(keys.lastKey()));
-        return;
-      }
-    }
-    batch.delete(ColumnFamily.DOCUMENT, Keyspace.documentCount(number));
-    batch.delete(ColumnFamily.DOCUMENT, droppedKey);
-  }
-
-  /**
-   * Returns the first keys of a range with their record hashes. Stops after {@code limit} keys, or
-   * earlier if the operation reaches its limit on reads and writes.
-   */
-  private SortedMap<Bytes, Hash128> keys(
-      ColumnFamily columnFamily, Bytes start, Bytes end, int limit) {
-    var keys = new TreeMap<Bytes, Hash128>();
-    batch.scan(
-        columnFamily,
-        start,
-        end,
-        (key, value) -> {
-          keys.put(key, batch.hasher().compute(columnFamily, key, value.bytes().array()));
-          return keys.size() < limit && !budget.isExhausted();
-        });
-    return keys;
   }
 
   /**
@@ -206,7 +161,9 @@ public final class DocumentTable {
         return budget.rejection();
       }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(document.getId()));
-      DocumentRecord written = write(collection, document, old);
+      Hash128 vector = DistinctVectors.hash(collection, document.getVectorList());
+      DocumentRecord written =
+          write(collection, document, old, writeVector(collection, document, old), vector);
       versions.add(written.version());
       createIndexes.add(written.createIndex());
       created += old == null ? 1 : 0;
@@ -243,11 +200,15 @@ public final class DocumentTable {
     return null;
   }
 
+  /** Writes a document, except for its vector record. See {@link DocumentRecord} for the hashes. */
   private DocumentRecord write(
-      StoredCollection collection, Document document, @Nullable DocumentRecord old) {
+      StoredCollection collection,
+      Document document,
+      @Nullable DocumentRecord old,
+      Hash128 vectorHash,
+      Hash128 vector) {
     Bytes key = collection.keyOf(document.getId());
     Hash128 vectorBefore = old == null ? Hash128.ZERO : old.vector();
-    Hash128 vector = DistinctVectors.hash(collection, document.getVectorList());
     var record =
         new DocumentRecord(
             1 + (old == null ? deletedVersions.of(key) : old.version()),
@@ -255,11 +216,11 @@ public final class DocumentTable {
             batch.index(),
             batch.revision(),
             old == null || batch.revision() == 0 ? batch.revision() : old.createRevision(),
-            writeVector(collection, document, old),
+            vectorHash,
             vector,
             Bytes.wrap(document.getMetadata().toByteArray()));
     batch.put(ColumnFamily.DOCUMENT, key, record.encode());
-    updateFieldIndexes(collection, document.getId(), old, document.getMetadata());
+    new FieldIndex(collection).update(batch, document.getId(), old, document.getMetadata());
     updateVectorMapping(collection, document.getId(), vectorBefore, vector);
     effects.put(
         collection.options().getName(),
@@ -320,41 +281,40 @@ public final class DocumentTable {
   }
 
   /**
-   * Updates the field indexes for a document's new metadata. Null metadata removes the document
-   * from the indexes.
+   * Changes the metadata of documents. If the update is rejected, the caller must roll back the
+   * batch. As for a put, the work limit is checked only between documents.
    */
-  private void updateFieldIndexes(
-      StoredCollection collection,
-      String id,
-      @Nullable DocumentRecord old,
-      @Nullable Fields metadata) {
-    if (collection.options().getIndexesCount() == 0) {
-      return;
+  public Result update(DocumentOperation.Update update) {
+    StoredCollection collection = StoredCollection.find(batch, update.collection());
+    if (collection == null) {
+      return collectionNotFound(update.collection());
     }
-    var index = new FieldIndex(collection);
-    SortedSet<Bytes> newKeys =
-        index.keys(id, metadata == null ? Fields.getDefaultInstance() : metadata);
-    SortedSet<Bytes> oldKeys =
-        index.keys(
-            id,
-            old == null
-                ? Fields.getDefaultInstance()
-                : old.fields(Set.copyOf(collection.options().getIndexesList()), budget));
-    budget.compare(newKeys.size(), 0);
-    Bytes value = Bytes.utf8(id);
-    for (Bytes key : oldKeys) {
-      if (!newKeys.contains(key)) {
-        batch.delete(
-            ColumnFamily.DOCUMENT,
-            key,
-            batch.hasher().compute(ColumnFamily.DOCUMENT, key, value.array()));
+    Result rejection = checkPrecondition(collection, update.ids(), update.precondition());
+    if (rejection != null) {
+      return rejection;
+    }
+    var patch = new MetadataPatch(collection, update, budget);
+    var versions = new ArrayList<Long>();
+    for (String id : update.ids()) {
+      if (!versions.isEmpty() && budget.isExhausted()) {
+        return budget.rejection();
       }
-    }
-    for (Bytes key : newKeys) {
-      if (!oldKeys.contains(key)) {
-        batch.putNew(ColumnFamily.DOCUMENT, key, value);
+      DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
+      if (old == null) {
+        return new Result.Rejected(
+            Result.Reason.NOT_FOUND,
+            "document \"%s\" does not exist in collection %s".formatted(id, update.collection()),
+            0);
       }
+      Document.Builder document = Document.newBuilder().setId(id);
+      rejection = patch.apply(old, document);
+      if (rejection != null) {
+        return rejection;
+      }
+      versions.add(
+          write(collection, document.build(), old, old.vectorHash(), old.vector()).version());
     }
+    return new Result.DocumentsUpdated(versions);
   }
 
   /**
@@ -376,6 +336,7 @@ public final class DocumentTable {
     Filter filter = Filter.of(delete.filter());
     Set<String> filtered = filter.fields().collect(Collectors.toUnmodifiableSet());
     int filterValues = MetadataValueOrder.count(delete.filter());
+    long substringSearches = filter.substringSearches();
     budget.decode(filterValues);
     int deleted = 0;
     int remaining = delete.ids().size();
@@ -390,7 +351,9 @@ public final class DocumentTable {
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       if (old != null) {
         budget.compare(filterValues, delete.filter().getSerializedSize());
-        if (filter.matches(old.fields(filtered, budget))) {
+        Fields fields = old.fields(filtered, batch);
+        budget.compare(0, substringSearches * fields.getSerializedSize());
+        if (filter.matches(fields)) {
           remove(collection, id, old);
           deleted++;
         }
@@ -406,7 +369,7 @@ public final class DocumentTable {
     if (old.hasVector()) {
       batch.delete(ColumnFamily.VECTOR, collection.vectorKeyOf(id), old.vectorHash());
     }
-    updateFieldIndexes(collection, id, old, null);
+    new FieldIndex(collection).update(batch, id, old, Fields.getDefaultInstance());
     updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
     deletedVersions.add(key, old.version());
     Document.Builder deleted = old.describe(id);

@@ -4,15 +4,19 @@ import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSizeEstimator;
 import io.quorate.command.Filter;
 import io.quorate.command.Filter.Comparison;
-import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.Limits;
+import io.quorate.command.MetadataPaths;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
+import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +26,12 @@ import org.jspecify.annotations.Nullable;
  * value, a zero byte, and the document ID. Keys sort approximately like values: numbers are encoded
  * as doubles, and strings are truncated. A lookup can therefore return false positives, but no
  * false negatives.
+ *
+ * An index can be added to a collection whose documents have too many values in that field. Such a
+ * document gets a single overflow key instead, and is a candidate for every lookup.
  */
 /**
- * The secondary indexes on the metadata fields of one collection. Computes index keys for writes,
+ * The secondary indexes on the metadata fields of one collection. Updates them for writes,
  * and finds candidate documents for filters.
  */
 final class FieldIndex {
@@ -37,22 +44,62 @@ final class FieldIndex {
    */
   private static final int MAX_CANDIDATES = 20_000;
 
+  /** The type byte of overflow keys. */
+  private static final int OVERFLOW = 4;
+
   private final StoredCollection collection;
 
   FieldIndex(StoredCollection collection) {
     this.collection = collection;
   }
 
-  /** Returns the secondary index keys for all values in a document's indexed metadata fields. */
-  SortedSet<Bytes> keys(String id, Fields metadata) {
-    var keys = new TreeSet<Bytes>();
+  /**
+   * Updates the indexes for a document's new metadata. Empty metadata removes the document from the
+   * indexes.
+   */
+  void update(Batch batch, String id, @Nullable DocumentRecord old, Fields metadata) {
+    Set<String> indexed = Set.copyOf(collection.indexedFields());
+    if (indexed.isEmpty()) {
+      return;
+    }
+    var before =
+        new MetadataPaths(
+            old == null ? Fields.getDefaultInstance() : old.fields(indexed, batch));
+    var after = new MetadataPaths(metadata);
+    Bytes value = Bytes.utf8(id);
     for (int field = 0; field < collection.options().getIndexesCount(); field++) {
-      Value found = MetadataValueOrder.find(metadata, collection.options().getIndexes(field));
-      if (found != null) {
-        for (Value element : MetadataValueOrder.elements(found)) {
-          keys.add(prefix(field, element).concat(Bytes.utf8(id)));
+      SortedSet<Bytes> oldKeys = keys(field, value, before);
+      SortedSet<Bytes> newKeys = keys(field, value, after);
+      if (collection.isBuilding(collection.options().getIndexes(field))) {
+        // The build may not have reached this document yet.
+        oldKeys.removeIf(key -> batch.get(ColumnFamily.DOCUMENT, key) == null);
+      }
+      batch.budget().compare(newKeys.size(), 0);
+      for (Bytes key : oldKeys) {
+        if (!newKeys.contains(key)) {
+          batch.delete(
+              ColumnFamily.DOCUMENT,
+              key,
+              batch.hasher().compute(ColumnFamily.DOCUMENT, key, value.array()));
         }
       }
+      for (Bytes key : newKeys) {
+        if (!oldKeys.contains(key)) {
+          batch.putNew(ColumnFamily.DOCUMENT, key, value);
+        }
+      }
+    }
+  }
+
+  /** Returns the keys of a document in the index at the given position. */
+  SortedSet<Bytes> keys(int field, Bytes id, MetadataPaths metadata) {
+    var keys = new TreeSet<Bytes>();
+    String path = collection.options().getIndexes(field);
+    List<Value> values = path.isEmpty() ? List.of() : metadata.scalars(path);
+    if (values.size() > Limits.INDEXED_VALUES) {
+      keys.add(typePrefix(field, OVERFLOW).concat(sortable("")).concat(id));
+    } else {
+      values.forEach(value -> keys.add(prefix(field, value).concat(id)));
     }
     return keys;
   }
@@ -64,7 +111,7 @@ final class FieldIndex {
   @Nullable SortedSet<Bytes> find(StateReader state, Filter filter) {
     for (Comparison comparison : filter.requiredComparisons()) {
       int field = collection.options().getIndexesList().indexOf(comparison.field());
-      if (field >= 0) {
+      if (field >= 0 && !collection.isBuilding(comparison.field())) {
         SortedSet<Bytes> found = find(state, field, comparison);
         if (found != null) {
           return found;
@@ -94,9 +141,10 @@ final class FieldIndex {
             yield collectRange(
                 state, typePrefix(field, value), prefix(field, value).prefixEnd(), found);
           }
-          case NE, NIN, EXISTS -> false;
+          case NE, NIN, EXISTS, CONTAINS -> false;
         };
-    return isUseful ? found : null;
+    Bytes overflow = typePrefix(field, OVERFLOW);
+    return isUseful && collectRange(state, overflow, overflow.prefixEnd(), found) ? found : null;
   }
 
   private boolean collectEqual(StateReader state, int field, Value value, SortedSet<Bytes> found) {
@@ -133,8 +181,12 @@ final class FieldIndex {
           case INTEGER, NUMBER -> 2;
           case TEXT -> 3;
         };
-    return Keyspace.fieldIndexes(collection.number())
-        .concat(Bytes.wrap(new byte[] {(byte) field, (byte) kind}));
+    return typePrefix(field, kind);
+  }
+
+  private Bytes typePrefix(int field, int kind) {
+    return Keyspace.fieldIndex(collection.number(), field)
+        .concat(Bytes.wrap(new byte[] {(byte) kind}));
   }
 
   /** Returns the key prefix shared by all documents that have the given value in the field. */

@@ -3,21 +3,27 @@ package io.quorate.document;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
-import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.MetadataPaths;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A collection's options, and the number that prefixes the keys of its records. A collection that
  * is dropped and recreated under the same name gets a new number, so it never sees the old records.
+ *
+ * <p>The keys of an index contain its position in {@code options.indexes}. A dropped index therefore
+ * leaves an empty name in that list, which clients do not see.
  */
 record StoredCollection(long number, Collection options) {
   static @Nullable StoredCollection find(StateReader state, String name) {
@@ -34,8 +40,12 @@ record StoredCollection(long number, Collection options) {
     }
   }
 
-  Bytes encode() {
+  private Bytes encode() {
     return Bytes.wrap(BigEndianLongs.bytes(number)).concat(Bytes.wrap(options.toByteArray()));
+  }
+
+  void write(Batch batch) {
+    batch.put(ColumnFamily.DOCUMENT, Keyspace.collection(options.getName()), encode());
   }
 
   Bytes keyOf(String id) {
@@ -60,7 +70,31 @@ record StoredCollection(long number, Collection options) {
 
   /** Returns the client-facing description of the collection, including its document count. */
   Collection describe(StateReader state) {
-    return options.toBuilder().setDocuments(documents(state)).build();
+    return options.toBuilder()
+        .clearIndexes()
+        .addAllIndexes(indexedFields())
+        .setDocuments(documents(state))
+        .build();
+  }
+
+  /** Returns the paths that have an index, including those whose index is being built. */
+  List<String> indexedFields() {
+    return options.getIndexesList().stream().filter(field -> !field.isEmpty()).toList();
+  }
+
+  boolean isBuilding(String field) {
+    return options.getBuildingIndexesList().contains(field);
+  }
+
+  /** Returns the number of values that the metadata has in indexed fields. */
+  int indexedValues(Fields metadata) {
+    var paths = new MetadataPaths(metadata);
+    return indexedFields().stream().mapToInt(field -> paths.scalars(field).size()).sum();
+  }
+
+  static String tooManyIndexedValues(String id, int indexed) {
+    return "document \"%s\" has %d values in fields with an index; at most %d are allowed"
+        .formatted(id, indexed, Limits.INDEXED_VALUES);
   }
 
   Collection describe(StateReader state, SearchIndex indexes) {
@@ -69,15 +103,9 @@ record StoredCollection(long number, Collection options) {
 
   /** Returns the reason why the document is invalid for this collection, or null if it is valid. */
   @Nullable String validationError(Document document) {
-    int indexed =
-        options.getIndexesList().stream()
-            .map(field -> MetadataValueOrder.find(document.getMetadata(), field))
-            .filter(Objects::nonNull)
-            .mapToInt(found -> MetadataValueOrder.elements(found).size())
-            .sum();
+    int indexed = indexedValues(document.getMetadata());
     if (indexed > Limits.INDEXED_VALUES) {
-      return "document \"%s\" has %d values in fields with an index; at most %d are allowed"
-          .formatted(document.getId(), indexed, Limits.INDEXED_VALUES);
+      return tooManyIndexedValues(document.getId(), indexed);
     }
     int dimensions = document.getVectorCount();
     if (dimensions == 0) {

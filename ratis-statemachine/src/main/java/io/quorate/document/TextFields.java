@@ -1,7 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.MetadataPaths;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
@@ -14,7 +14,6 @@ import io.quorate.store.WorkBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -63,20 +62,15 @@ public record TextFields(
         DocumentRecord.find(state, Keyspace.documents(collection).concat(Bytes.utf8(id)));
     return found == null
         ? new TreeMap<>()
-        : texts(found.fields(Set.copyOf(fields), new WorkBudget()));
+        : texts(found.fields(MetadataPaths.withRoots(fields), new WorkBudget()));
   }
 
   SortedMap<String, List<String>> texts(Fields metadata) {
     var texts = new TreeMap<String, List<String>>();
+    var paths = new MetadataPaths(metadata);
     for (String field : fields) {
-      Value value = MetadataValueOrder.find(metadata, field);
       List<String> found =
-          value == null
-              ? List.of()
-              : MetadataValueOrder.elements(value).stream()
-                  .filter(Value::hasText)
-                  .map(Value::getText)
-                  .toList();
+          paths.scalars(field).stream().filter(Value::hasText).map(Value::getText).toList();
       if (!found.isEmpty()) {
         texts.put(field, found);
       }

@@ -25,6 +25,8 @@ import io.quorate.command.SessionOperation;
 import io.quorate.digest.Digest;
 import io.quorate.document.DocumentChangeListener;
 import io.quorate.document.DocumentTable;
+import io.quorate.document.DroppedCollections;
+import io.quorate.document.IndexMaintenance;
 import io.quorate.kv.KeyExpiryIndex;
 import io.quorate.kv.KvChangeListener;
 import io.quorate.kv.KvHeaderCache;
@@ -338,7 +340,10 @@ final class CommandApplier {
         case DocumentOperation.Delete delete ->
             atomically(
                 () -> documents.delete(delete, delete.partial() && delete.precondition().isNone()));
-        case Command.DeleteDropped command -> documents.deleteDropped(command);
+        case DocumentOperation.Update update -> atomically(() -> documents.update(update));
+        case DocumentOperation.AlterCollection alter -> atomically(() -> documents.alter(alter));
+        case Command.DeleteDropped command -> new DroppedCollections(batch).deleteDropped(command);
+        case Command.MaintainIndexes command -> new IndexMaintenance(batch).advance(command);
         case Command.ExpireLeases expire -> leases.expire(expire);
         case Command.ExpireKeys expire -> kv.expire(expire);
         case Command.ExpireSessions expire -> sessions.expire(expire, batch);
@@ -436,7 +441,7 @@ final class CommandApplier {
     }
 
     @Override
-    public void created(Collection collection) {
+    public void defined(Collection collection) {
       changes.collection(collection, false, batch);
     }
 

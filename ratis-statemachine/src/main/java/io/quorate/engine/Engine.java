@@ -12,6 +12,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestMark;
 import io.quorate.document.DocumentQuery;
+import io.quorate.document.IndexMaintenance;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.v1.AuthPolicy;
@@ -193,6 +194,7 @@ public final class Engine implements AutoCloseable {
         SessionQuery.nextExpiryMs(store, 0),
         IdempotencyTable.nextExpiryMs(store),
         DocumentQuery.hasDropped(store),
+        IndexMaintenance.isPending(store),
         position.applied().index());
   }
 
@@ -280,6 +282,11 @@ public final class Engine implements AutoCloseable {
    */
   public boolean hasDropped() {
     return head.hasDropped();
+  }
+
+  /** Returns whether {@link Command.MaintainIndexes} has an index to build or delete. */
+  public boolean hasIndexTasks() {
+    return head.hasIndexTasks();
   }
 
   /**
@@ -411,6 +418,9 @@ public final class Engine implements AutoCloseable {
             batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
                 ? DocumentQuery.hasDropped(batch)
                 : before.hasDropped(),
+            batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.INDEX_TASKS)
+                ? IndexMaintenance.isPending(batch)
+                : before.hasIndexTasks(),
             batch.hasWrittenPrefix(ColumnFamily.CLUSTER, Keyspace.NODES)
                 ? index
                 : before.nodesIndex());

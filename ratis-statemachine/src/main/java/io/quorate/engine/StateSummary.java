@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     if there is none
  * @param nextKeyExpiryMs a cluster time before which no key expires
  * @param hasDropped whether a dropped collection still has records to delete
+ * @param hasIndexTasks whether a field index is being built or deleted
  * @param nodesIndex a log index after which no entry has changed the node registry
  */
 record StateSummary(
@@ -41,6 +42,7 @@ record StateSummary(
     long nextSessionExpiryMs,
     long nextIdempotencyExpiryMs,
     boolean hasDropped,
+    boolean hasIndexTasks,
     long nodesIndex) {
 
   long revision() {
@@ -66,6 +68,7 @@ record StateSummary(
         nextSessionExpiryMs,
         nextIdempotencyExpiryMs,
         hasDropped,
+        hasIndexTasks,
         nodesIndex);
   }
 }

@@ -27,6 +27,7 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ChangeList;
 import io.quorate.proto.v1.CollectionList;
+import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListChanges;
@@ -194,6 +195,10 @@ public final class StateView implements AutoCloseable {
 
   public DocumentList documents(QueryDocuments request, Runnable pause) {
     return DocumentQuery.query(reader, request, pause);
+  }
+
+  public long count(CountDocuments request, Runnable pause) {
+    return DocumentQuery.count(reader, request, pause);
   }
 
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {

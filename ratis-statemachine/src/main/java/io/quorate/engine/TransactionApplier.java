@@ -81,6 +81,7 @@ final class TransactionApplier {
           case KvOperation.Get get -> new Result.Found(kv.get(get.key()));
           case DocumentOperation.Put put -> documents.put(put);
           case DocumentOperation.Delete delete -> documents.delete(delete, false);
+          case DocumentOperation.Update update -> documents.update(update);
         };
     remainingResultBytes -= valueBytes(result);
     return remainingResultBytes >= 0

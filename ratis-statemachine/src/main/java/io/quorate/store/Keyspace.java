@@ -43,6 +43,7 @@ import java.nio.charset.StandardCharsets;
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
+ *          'b' collection:8 field:1        → progress of an index that is being built or deleted; see IndexTask
  *          'n' collection:8               → document count:8
  *          'd' collection:8 id            → version:8 createIndex:8 modifyIndex:8 hashOfVectorRecord:16 hashOfVector:16 [revision:8 createRevision:8] metadata
  *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
@@ -80,6 +81,7 @@ public final class Keyspace {
   public static final Bytes REPLICAS_KEY = Bytes.utf8("p");
   public static final Bytes COLLECTIONS = Bytes.utf8("c");
   public static final Bytes DROPPED = Bytes.utf8("g");
+  public static final Bytes INDEX_TASKS = Bytes.utf8("b");
 
   /**
    * The key of the access control policy. It is in the lease column family because digests and
@@ -255,6 +257,15 @@ public final class Keyspace {
   /** Returns the prefix of all field index records of a collection. */
   public static Bytes fieldIndexes(long collection) {
     return key('i', collection);
+  }
+
+  /** Returns the prefix of the records of the field index at the given position. */
+  public static Bytes fieldIndex(long collection, int position) {
+    return fieldIndexes(collection).concat(Bytes.wrap(new byte[] {(byte) position}));
+  }
+
+  public static Bytes indexTask(long collection, int position) {
+    return key('b', collection).concat(Bytes.wrap(new byte[] {(byte) position}));
   }
 
   /** Returns the prefix of a collection's records that map vector hashes to document IDs. */

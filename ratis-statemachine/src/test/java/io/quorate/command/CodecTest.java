@@ -12,6 +12,7 @@ import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Operation;
@@ -74,7 +75,13 @@ class CodecTest {
           new DocumentOperation.DropCollection("docs"),
           new DocumentOperation.Put("docs", List.of(DOCUMENT), Precondition.ABSENT),
           DELETE,
+          new DocumentOperation.Update(
+              "docs", List.of("id"), DOCUMENT.getMetadata(), List.of("x.y"), Precondition.version(2)),
+          new DocumentOperation.AlterCollection("docs", List.of("a"), List.of("b"), null),
+          new DocumentOperation.AlterCollection(
+              "docs", List.of(), List.of(), EmbedderConfig.getDefaultInstance()),
           new Command.DeleteDropped(7),
+          new Command.MaintainIndexes(7),
           new LeaseOperation.Grant(0, 1_000),
           new LeaseOperation.KeepAlive(Long.MAX_VALUE),
           new LeaseOperation.Revoke(1),
@@ -114,6 +121,7 @@ class CodecTest {
           new Result.Resolved(true, new Result.Deleted(true, null), 8, 9),
           new Result.CollectionDone(COLLECTION.toBuilder().setDocuments(3).build()),
           new Result.DocumentsPut(List.of(1L, 2L), List.of(8L, 9L)),
+          new Result.DocumentsUpdated(List.of(2L, 3L)),
           new Result.DocumentsDeleted(2),
           new Result.Done());
 

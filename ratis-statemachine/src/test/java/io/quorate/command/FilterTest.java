@@ -1,5 +1,7 @@
 package io.quorate.command;
 
+import static io.quorate.TestMetadata.fields;
+import static io.quorate.TestMetadata.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,47 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
-import io.quorate.proto.v1.Value;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class FilterTest {
-  private static Value value(@Nullable Object value) {
-    var wire = Value.newBuilder();
-    switch (value) {
-      case null -> {}
-      case String text -> wire.setText(text);
-      case Long number -> wire.setInteger(number);
-      case Integer number -> wire.setInteger(number);
-      case Double number -> wire.setNumber(number);
-      case Boolean flag -> wire.setBoolean(flag);
-      case List<?> list -> {
-        wire.getListBuilder();
-        list.forEach(element -> wire.getListBuilder().addValues(value(element)));
-      }
-      case Map<?, ?> map -> wire.setObject(fields(map));
-      default -> throw new IllegalArgumentException(value.toString());
-    }
-    return wire.build();
-  }
-
-  private static Fields fields(Map<?, ?> map) {
-    var fields = Fields.newBuilder();
-    new TreeMap<>(map)
-        .forEach(
-            (name, value) ->
-                fields.addFields(
-                    Field.newBuilder().setName(name.toString()).setValue(value(value))));
-    return fields.build();
-  }
-
   private static boolean matches(@Nullable Object fieldValue, Object condition) {
     return Filter.of(fields(Map.of("f", condition)))
         .matches(fields(Collections.singletonMap("f", fieldValue)));
@@ -149,6 +120,62 @@ class FilterTest {
   }
 
   @Test
+  void pathsContinueThroughObjectsAndLists() {
+    var metadata =
+        fields(
+            Map.of(
+                "a", Map.of("b", Map.of("c", 1), "x.y", 2),
+                "items", List.of(Map.of("n", 1), Map.of("n", List.of(2, 3)), 4, Map.of()),
+                "grid", List.of(List.of(5)),
+                "flat.name", 6));
+    for (Map<String, ?> filter :
+        List.<Map<String, ?>>of(
+            Map.of("a.b.c", 1),
+            Map.of("a.x.y", 2),
+            Map.of("flat.name", 6),
+            Map.of("a.b", Map.of("$exists", true)),
+            Map.of("a.b.c.d", Map.of("$exists", false)),
+            Map.of("items.n", Map.of("$all", List.of(1, 3))),
+            Map.of("items.n", Map.of("$ne", 4)),
+            Map.of("items", 4),
+            Map.of("grid", Map.of("$ne", 5)),
+            Map.of("a", Collections.singletonMap("$ne", null)))) {
+      assertTrue(Filter.of(fields(filter)).matches(metadata), filter::toString);
+    }
+    assertTrue(filterError(Map.of("a", Map.of("b", 1))).endsWith("use the path \"a.b\""));
+  }
+
+  @Test
+  void containsFindsSubstrings() {
+    assertTrue(matches(List.of(1, "Raft log"), Map.of("$contains", "ft l")));
+    assertTrue(!matches("Raft", Map.of("$contains", "raft")));
+    assertTrue(!matches(1, Map.of("$contains", "")));
+    assertTrue(!matchesMissing(Map.of("$contains", "")));
+    assertTrue(filterError(Map.of("a", Map.of("$contains", 1))).endsWith("requires a string"));
+    var condition = Map.of("a", Map.of("$contains", "x"));
+    assertTrue(filterError(Map.of("$or", Collections.nCopies(17, condition))).contains("16 times"));
+    // Compare all binary strings of up to 8 and 5 digits.
+    for (int i = 1; i < 512; i++) {
+      for (int j = 1; j < 64; j++) {
+        String text = Integer.toBinaryString(i).substring(1);
+        String part = Integer.toBinaryString(j).substring(1);
+        assertEquals(text.contains(part), Substrings.contains(text, part), text + " " + part);
+      }
+    }
+  }
+
+  @Test
+  void limitsTheDepthOfMetadata() {
+    Object nested = 1;
+    for (int i = 0; i < Limits.METADATA_DEPTH; i++) {
+      nested = i % 2 == 0 ? Map.of("a", nested) : List.of(nested);
+    }
+    var deepest = document(Map.of("a", nested));
+    assertEquals(deepest, DocumentValidator.normalize(deepest));
+    assertTrue(documentError(document(Map.of("a", List.of(nested)))).contains("16 levels"));
+  }
+
+  @Test
   void ordersStringsByCodePoint() {
     String supplementary = Character.toString(0x1f600);
     assertTrue(matches(supplementary, Map.of("$gt", "\uff5e")));
@@ -179,7 +206,7 @@ class FilterTest {
   void rejectsInvalidFiltersWithAnExplanation() {
     assertEquals(
         "filter on field \"year\" has unknown operator \"$gr\"; use one of $eq, $ne, $in, $nin,"
-            + " $gt, $gte, $lt, $lte, $exists, $all",
+            + " $gt, $gte, $lt, $lte, $exists, $all, $contains",
         filterError(Map.of("year", Map.of("$gr", 1))));
     assertEquals(
         "$in on field \"a\" requires a list of values", filterError(Map.of("a", Map.of("$in", 1))));
@@ -237,11 +264,7 @@ class FilterTest {
 
   @Test
   void rejectsInvalidDocumentsWithAnExplanation() {
-    assertTrue(
-        documentError(document(Map.of("a", Map.of("b", 1)))).contains("use a field for each"),
-        "a nested object in metadata must be rejected");
-    assertTrue(
-        documentError(document(Map.of("a", List.of(List.of(1))))).contains("use a flat list"));
+    assertTrue(documentError(document(Map.of("a", Map.of("$b", 1)))).contains("begin with $"));
     assertTrue(documentError(document(Map.of("$a", 1))).contains("must not begin with $"));
     assertTrue(documentError(document(Map.of("a", Double.NaN))).contains("finite"));
     assertTrue(

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.command.Filter;
+import io.quorate.command.Limits;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
@@ -14,6 +16,12 @@ import java.math.MathContext;
 /** Converts documents, their metadata and filters to and from JSON. */
 public final class DocumentJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
+  /**
+   * A nesting depth that no valid metadata or filter reaches, but that protobuf can still parse when
+   * a request is forwarded. The exact limits are checked later.
+   */
+  private static final int MAX_DEPTH = 24;
 
   private DocumentJson() {}
 
@@ -56,19 +64,28 @@ public final class DocumentJson {
    * Converts metadata or a filter from JSON.
    *
    * @param json a JSON object
-   * @throws RequestException if a number fits neither a 64-bit integer nor a double
+   * @throws RequestException if a number fits neither a 64-bit integer nor a double, or if the JSON is nested too deeply
    */
   public static Fields fields(JsonNode json) {
+    return fields(json, 0);
+  }
+
+  private static Fields fields(JsonNode json, int depth) {
     var fields = Fields.newBuilder();
     json.properties()
         .forEach(
             field ->
                 fields.addFields(
-                    Field.newBuilder().setName(field.getKey()).setValue(value(field.getValue()))));
+                    Field.newBuilder().setName(field.getKey()).setValue(value(field.getValue(), depth))));
     return fields.build();
   }
 
-  private static Value value(JsonNode json) {
+  private static Value value(JsonNode json, int depth) {
+    if (depth > MAX_DEPTH) {
+      throw RequestException.invalid(
+          "metadata may be nested at most %d levels deep, and a filter at most %d"
+              .formatted(Limits.METADATA_DEPTH, Filter.MAX_LEVELS));
+    }
     var value = Value.newBuilder();
     if (json.isTextual()) {
       value.setText(json.textValue());
@@ -83,9 +100,9 @@ public final class DocumentJson {
       value.setBoolean(json.booleanValue());
     } else if (json.isArray()) {
       value.getListBuilder();
-      json.forEach(element -> value.getListBuilder().addValues(value(element)));
+      json.forEach(element -> value.getListBuilder().addValues(value(element, depth + 1)));
     } else if (json.isObject()) {
-      value.setObject(fields(json));
+      value.setObject(fields(json, depth + 1));
     }
     return value.build();
   }

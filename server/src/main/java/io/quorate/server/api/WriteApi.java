@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.List;
@@ -69,22 +70,22 @@ public interface WriteApi {
    * Returns the total number of values in the document metadata and the filters of an operation.
    */
   static int metadataValues(Operation operation) {
-    int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments());
+    int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments(), operation.getUpdateDocuments());
     if (operation.hasTransaction()) {
       for (var branch :
           List.of(
               operation.getTransaction().getThenList(),
               operation.getTransaction().getOtherwiseList())) {
         for (TransactionOperation step : branch) {
-          values += metadataValues(step.getPutDocuments(), step.getDeleteDocuments());
+          values += metadataValues(step.getPutDocuments(), step.getDeleteDocuments(), step.getUpdateDocuments());
         }
       }
     }
     return values;
   }
 
-  private static int metadataValues(PutDocuments put, DeleteDocuments delete) {
-    int values = MetadataValueOrder.count(delete.getFilter());
+  private static int metadataValues(PutDocuments put, DeleteDocuments delete, UpdateDocuments update) {
+    int values = MetadataValueOrder.count(delete.getFilter()) + MetadataValueOrder.count(update.getSet()) + update.getUnsetCount();
     for (Document document : put.getDocumentsList()) {
       values += MetadataValueOrder.count(document.getMetadata());
     }

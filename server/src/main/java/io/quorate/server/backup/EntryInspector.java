@@ -121,11 +121,19 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
                   Bytes.utf8(change.getDocument().getDocument().getId()));
           case COLLECTION ->
               new LoggedEntry.Change(
-                  change.getCollection().getDropped() ? "drop" : "create",
+                  collectionAction(change),
                   change.getCollection().getCollection().getName(),
                   Bytes.EMPTY);
           case LEASE, SESSION, KIND_NOT_SET -> null;
         });
+  }
+
+  private static String collectionAction(Change change) {
+    if (change.getCollection().getDropped()) {
+      return "drop";
+    }
+    long created = change.getCollection().getCollection().getCreateIndex();
+    return created == change.getIndex() ? "create" : "alter";
   }
 
   private static String note(AppliedCommand applied, boolean trimmed) {
@@ -149,6 +157,8 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
       case KvOperation.Transaction _ -> "transaction";
       case DocumentOperation.Put _ -> "put-documents";
       case DocumentOperation.Delete _ -> "delete-documents";
+      case DocumentOperation.Update _ -> "update-documents";
+      case DocumentOperation.AlterCollection _ -> "alter-collection";
       case DocumentOperation.CreateCollection _ -> "create-collection";
       case DocumentOperation.DropCollection _ -> "drop-collection";
       case LeaseOperation.Grant _ -> "grant-lease";
@@ -162,6 +172,7 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
       case Command.ExpireSessions _ -> "expire-sessions";
       case Command.DeleteDropped _ -> "delete-dropped";
       case Command.ExpireIdempotencyKeys _ -> "expire-idempotency-keys";
+      case Command.MaintainIndexes _ -> "maintain-indexes";
       case Command.RegisterNode _ -> "register-node";
       case Command.ForgetNode _ -> "forget-node";
       case Command.RecordElection _ -> "record-election";

@@ -29,7 +29,7 @@ public record LoggedEntry(
   /**
    * A change to a key, a document or a collection.
    *
-   * @param action "put", "delete", "expire", "create" or "drop"
+   * @param action "put", "delete", "expire", "create", "alter" or "drop"
    * @param collection the collection, or empty for a key
    * @param key the key or the document's ID; empty if the collection itself was changed
    */

@@ -35,11 +35,19 @@ public final class AuditParameters {
         .getAllFields()
         .forEach(
             (field, value) -> {
-              if (isRecorded(field)) {
+              if (field.getFullName().equals("quorate.v1.EmbedderConfig.url")) {
+                // A rejected request may have a password in the URL.
+                parameters.set("url", toJson(withoutCredentials(value.toString())));
+              } else if (isRecorded(field)) {
                 parameters.set(field.getName(), toJson(value));
               }
             });
     return parameters;
+  }
+
+  private static String withoutCredentials(String url) {
+    int at = url.lastIndexOf('@');
+    return at < 0 ? url : "..." + url.substring(at);
   }
 
   private static boolean isRecorded(FieldDescriptor field) {

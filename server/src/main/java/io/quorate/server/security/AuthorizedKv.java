@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import com.google.protobuf.Message;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Operation;
@@ -64,21 +65,29 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
           var replies = api.writes().writeAll(allowed, access.context, replyExecutor);
           for (int i = 0; i < allowed.size(); i++) {
             Operation operation = allowed.get(i).getOperation();
-            if (operation.hasCreateCollection() || operation.hasDropCollection()) {
+            Message audited = auditedPart(operation);
+            if (audited != null) {
               authorizer
                   .audit()
                   .adminAction(
                       access.context.caller(),
                       action(operation.getKindCase()),
-                      AuditParameters.of(
-                          operation.hasCreateCollection()
-                              ? operation.getCreateCollection()
-                              : operation.getDropCollection()),
+                      AuditParameters.of(audited),
                       replies.get(i).thenAccept(AuthorizedKv::requireAccepted));
             }
           }
           return replies;
         });
+  }
+
+  /** Returns the request that the audit log records for an operation, or null if there is none. */
+  private static @Nullable Message auditedPart(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case CREATE_COLLECTION -> operation.getCreateCollection();
+      case ALTER_COLLECTION -> operation.getAlterCollection();
+      case DROP_COLLECTION -> operation.getDropCollection();
+      default -> null;
+    };
   }
 
   private static void requireAccepted(WriteReply reply) {

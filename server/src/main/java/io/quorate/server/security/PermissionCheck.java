@@ -22,6 +22,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.server.api.RequestException;
 
 /**
@@ -53,12 +54,18 @@ record PermissionCheck(Identity caller) {
       case LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE -> leases();
       case OPEN_SESSION, CLOSE_SESSION, RESOLVE -> true;
       case CREATE_COLLECTION ->
-          collection(ADMIN, operation.getCreateCollection().getCollection().getName());
+          defineCollection(
+              operation.getCreateCollection().getCollection().getName(),
+              operation.getCreateCollection().getCollection().hasEmbedder());
+      case ALTER_COLLECTION ->
+          defineCollection(
+              operation.getAlterCollection().getName(),
+              operation.getAlterCollection().hasEmbedder());
       case DROP_COLLECTION -> collection(ADMIN, operation.getDropCollection().getName());
       case PUT_DOCUMENTS -> putDocuments(operation.getPutDocuments());
       case DELETE_DOCUMENTS -> deleteDocuments(operation.getDeleteDocuments());
-      // TODO(49): implement UPDATE_DOCUMENTS, ALTER_COLLECTION.
-      case UPDATE_DOCUMENTS, ALTER_COLLECTION, KIND_NOT_SET -> throw unsupported();
+      case UPDATE_DOCUMENTS -> updateDocuments(operation.getUpdateDocuments());
+      case KIND_NOT_SET -> throw unsupported();
     };
   }
 
@@ -76,8 +83,8 @@ record PermissionCheck(Identity caller) {
       case QUERY_DOCUMENTS -> collection(READ, read.getQueryDocuments().getCollection());
       case SEARCH_DOCUMENTS -> collection(READ, read.getSearchDocuments().getCollection());
       case LIST_CHANGES -> rule(Rule.CLUSTER_ADMIN);
-      // TODO(49): implement COUNT_DOCUMENTS.
-      case COUNT_DOCUMENTS, KIND_NOT_SET -> throw unsupported();
+      case COUNT_DOCUMENTS -> collection(READ, read.getCountDocuments().getCollection());
+      case KIND_NOT_SET -> throw unsupported();
     };
   }
 
@@ -117,8 +124,8 @@ record PermissionCheck(Identity caller) {
       case GET -> key(READ, step.getGet().getKey());
       case PUT_DOCUMENTS -> putDocuments(step.getPutDocuments());
       case DELETE_DOCUMENTS -> deleteDocuments(step.getDeleteDocuments());
-      // TODO(49): implement UPDATE_DOCUMENTS.
-      case UPDATE_DOCUMENTS, KIND_NOT_SET -> throw unsupported();
+      case UPDATE_DOCUMENTS -> updateDocuments(step.getUpdateDocuments());
+      case KIND_NOT_SET -> throw unsupported();
     };
   }
 
@@ -148,6 +155,19 @@ record PermissionCheck(Identity caller) {
         isConditional(delete.getPrecondition()) || delete.getFilter().getFieldsCount() > 0;
     return collection(WRITE, delete.getCollection())
         && (!reads || collection(READ, delete.getCollection()));
+  }
+
+  /** An update also needs READ, because its errors depend on the stored metadata. */
+  private boolean updateDocuments(UpdateDocuments update) {
+    return collection(WRITE, update.getCollection()) && collection(READ, update.getCollection());
+  }
+
+  /** Only a cluster administrator may choose an embedder, because nodes send requests to its URL. */
+  private boolean defineCollection(String name, boolean setsEmbedder) {
+    return collection(ADMIN, name)
+        && (!setsEmbedder
+            || caller.permissions().isAdmin()
+            || deny(ADMIN, "the cluster, which setting an embedder requires"));
   }
 
   /** Clients send an empty precondition with unconditional writes. */

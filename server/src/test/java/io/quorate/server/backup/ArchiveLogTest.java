@@ -16,6 +16,7 @@ import io.quorate.command.Requester;
 import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.ArchiveLog.Query;
 import io.quorate.server.backup.ScriptedArchive.Mark;
@@ -96,6 +97,26 @@ class ArchiveLogTest {
     assertEquals(
         List.of("2 put-documents: put k", "4 drop-collection: drop "),
         rows(new ChangeFilter("c", KEY, false)));
+  }
+
+  @Test
+  void showsUpdatesAndChangesToACollection() throws Exception {
+    cluster.write(
+        new DocumentOperation.CreateCollection(Collection.newBuilder().setName("c").build()),
+        new DocumentOperation.Put(
+            "c", List.of(Document.newBuilder().setId("k").build()), Precondition.NONE));
+    cluster.write(
+        new DocumentOperation.Update(
+            "c", List.of("k"), Fields.getDefaultInstance(), List.of("n"), Precondition.NONE),
+        new DocumentOperation.AlterCollection("c", List.of("n"), List.of(), null));
+    cluster.archive();
+    assertEquals(
+        List.of(
+            "2 create-collection: create ",
+            "2 put-documents: put k",
+            "3 update-documents: put k",
+            "3 alter-collection: alter "),
+        rows(new ChangeFilter("c", Bytes.EMPTY, true)));
   }
 
   @Test

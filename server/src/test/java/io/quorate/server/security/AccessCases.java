@@ -114,6 +114,13 @@ final class AccessCases {
     write(put.formatted(VERSION), FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
     write(delete.formatted(VERSION), FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
     write("create_collection { collection { name: '$NEW' } }", OK, ADMIN_COLLECTIONS);
+    write("alter_collection { name: '$OLD' add_indexes: 'n' }", OK, ADMIN_COLLECTIONS);
+    String embedder = "embedder { url: 'http://127.0.0.1:1/v1' }";
+    write("create_collection { collection { name: '$NEW' dimension: 1 " + embedder + " } }", OK, ADMIN_CLUSTER);
+    write("alter_collection { name: '$OLD' " + embedder + " }", REJECTED, ADMIN_CLUSTER);
+    write("alter_collection { name: '$OLD' embedder {} }", OK, ADMIN_CLUSTER);
+    step("update_documents { collection: 'docs' unset: 'n' }", WRITE_DOCUMENTS, READ_DOCUMENTS);
+    read("count_documents { collection: 'docs' }", READ_DOCUMENTS);
     write("drop_collection { name: '$OLD' }", OK, ADMIN_COLLECTIONS);
     read("list_collections {}");
     read("list_collections { name: '$OLD' }", ADMIN_COLLECTIONS);

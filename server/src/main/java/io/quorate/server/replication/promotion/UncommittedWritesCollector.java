@@ -33,6 +33,7 @@ final class UncommittedWritesCollector {
         case DocumentOperation.CreateCollection create ->
             addDocument(create.collection().getName(), "");
         case DocumentOperation.DropCollection drop -> addDocument(drop.name(), "");
+        case DocumentOperation.AlterCollection alter -> addDocument(alter.name(), "");
         default -> {
           continue;
         }
@@ -50,6 +51,8 @@ final class UncommittedWritesCollector {
       case KvOperation.Get _ -> {}
       case DocumentOperation.Put put ->
           put.documents().forEach(doc -> addDocument(put.collection(), doc.getId()));
+      case DocumentOperation.Update update ->
+          update.ids().forEach(id -> addDocument(update.collection(), id));
       case DocumentOperation.Delete delete -> {
         delete.ids().forEach(id -> addDocument(delete.collection(), id));
         // A delete by filter lists no document IDs, so record the collection with an empty ID.

@@ -12,6 +12,7 @@ import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
@@ -29,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the client operations that are in a node's log but not in the cluster's new history to a
@@ -139,12 +141,22 @@ final class RolledBackOperationsFile implements AutoCloseable {
         switch (command) {
           case KvOperation.Transaction transaction -> describe(transaction, line);
           case KvOperation.Step step -> describe(step, line);
-          case DocumentOperation.CreateCollection(Collection collection) ->
+          case DocumentOperation.CreateCollection(Collection collection) -> {
               line.put("operation", "create_collection")
                   .put("collection", collection.getName())
                   .put("dimension", collection.getDimension())
                   .put("metric", collection.getMetric().name())
                   .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
+            line.putPOJO("text_fields", List.copyOf(collection.getTextFieldsList()));
+            describe(collection.hasEmbedder() ? collection.getEmbedder() : null, line);
+          }
+          case DocumentOperation.AlterCollection alter -> {
+            line.put("operation", "alter_collection")
+                .put("collection", alter.name())
+                .putPOJO("add_indexes", alter.addIndexes())
+                .putPOJO("drop_indexes", alter.dropIndexes());
+            describe(alter.embedder(), line);
+          }
           case DocumentOperation.DropCollection(String name) ->
               line.put("operation", "drop_collection").put("collection", name);
           default -> throw new IllegalStateException("not a key or document operation: " + command);
@@ -161,6 +173,15 @@ final class RolledBackOperationsFile implements AutoCloseable {
       out.newLine();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void describe(@Nullable EmbedderConfig embedder, ObjectNode json) {
+    if (embedder != null) {
+      json.putObject("embedder")
+          .put("url", embedder.getUrl())
+          .put("model", embedder.getModel())
+          .put("field", embedder.getField());
     }
   }
 
@@ -204,6 +225,11 @@ final class RolledBackOperationsFile implements AutoCloseable {
       case DocumentOperation.Delete delete -> {
         json.put("operation", "delete_documents").put("collection", delete.collection());
         json.putPOJO("ids", delete.ids()).set("filter", DocumentJson.of(delete.filter()));
+      }
+      case DocumentOperation.Update update -> {
+        json.put("operation", "update_documents").put("collection", update.collection());
+        json.putPOJO("ids", update.ids()).set("set", DocumentJson.of(update.set()));
+        json.putPOJO("unset", update.unset());
       }
     }
   }

@@ -71,7 +71,7 @@ sealed interface ReadQuery {
             limit == 0 ? MAX_LEASES : (int) Math.min(limit, MAX_LEASES),
             requester(call));
       }
-      case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
+      case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, COUNT_DOCUMENTS, SEARCH_DOCUMENTS ->
           new Documents(request, call.deadline());
       case LIST_CHANGES -> {
         ListChanges list = request.getListChanges();
@@ -81,8 +81,7 @@ sealed interface ReadQuery {
         yield new Changes(list);
       }
       case SCAN -> throw new IllegalArgumentException("a scan is not a query");
-      // TODO(49): implement COUNT_DOCUMENTS.
-      case COUNT_DOCUMENTS, KIND_NOT_SET ->
+      case KIND_NOT_SET ->
           throw RequestException.invalid(
               "the read request is empty or has a type that this version does not support");
     };
@@ -169,7 +168,7 @@ sealed interface ReadQuery {
     }
   }
 
-  /** A query that lists collections, or that fetches, filters or searches documents. */
+  /** A query that lists collections, or that fetches, filters, counts or searches documents. */
   record Documents(ReadRequest request, Deadline deadline) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
@@ -180,6 +179,8 @@ sealed interface ReadQuery {
           case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
           case QUERY_DOCUMENTS ->
               reply.setDocuments(view.documents(request.getQueryDocuments(), this::checkDeadline));
+          case COUNT_DOCUMENTS ->
+              reply.setCount(view.count(request.getCountDocuments(), this::checkDeadline));
           default ->
               reply.setSearch(
                   view.search(request.getSearchDocuments(), indexes, this::checkDeadline));

@@ -2,19 +2,22 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.Command;
 import io.quorate.command.Limits;
+import io.quorate.document.IndexMaintenance;
 import io.quorate.engine.Engine;
+import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
  * Runs on the leader and proposes log entries that remove expired leases, expired client sessions
- * and the documents of dropped collections. Has its own thread.
+ * and the documents of dropped collections, and that build and delete field indexes. Has its own thread.
  *
  * <p>The state machine decides what has expired, based on the timestamp of the log entry. A
  * proposal that comes too early has no effect, so the timing here only needs to be approximate.
@@ -27,24 +30,29 @@ public final class ExpiryProposer implements AutoCloseable {
   private final LocalState state;
   private final Proposer proposer;
   private final LongSupplier clusterNowMs;
+  private final BooleanSupplier disksFull;
   private final PeriodicTask thread;
 
   /**
    * Starts the thread that periodically checks for expired leases and sessions.
    *
    * @param clusterNowMs supplies the approximate timestamp that the next log entry will have
+   * @param disksFull whether writes that add data are rejected, which also pauses index builds
    */
   public ExpiryProposer(
-      Consensus replicator, LocalState state, Proposer proposer, LongSupplier clusterNowMs) {
+      Consensus replicator, LocalState state, Proposer proposer, LongSupplier clusterNowMs, BooleanSupplier disksFull) {
     this.replicator = replicator;
     this.state = state;
     this.proposer = proposer;
     this.clusterNowMs = clusterNowMs;
+    this.disksFull = disksFull;
     this.thread = new PeriodicTask("quorate-expirer", POLL_INTERVAL, this::poll);
   }
 
   private void poll() throws Exception {
     var deleteChunk = new Command.DeleteDropped(Limits.KEYS_PER_CHUNK);
+    var indexChunk = new Command.MaintainIndexes(Limits.KEYS_PER_CHUNK);
+    boolean more;
     do {
       proposeWhileDue(
           engine -> engine.nextLeaseExpiryMs() <= clusterNowMs.getAsLong(),
@@ -55,7 +63,18 @@ public final class ExpiryProposer implements AutoCloseable {
       proposeWhileDue(
           engine -> engine.nextIdempotencyExpiryMs() <= clusterNowMs.getAsLong(),
           new Command.ExpireIdempotencyKeys(Limits.KEYS_PER_CHUNK));
-    } while (proposeIfDue(Engine::hasDropped, deleteChunk));
+      more = proposeIfDue(Engine::hasDropped, deleteChunk);
+      more |= proposeIfDue(this::isIndexChunkDue, indexChunk);
+    } while (more);
+  }
+
+  private boolean isIndexChunkDue(Engine engine) {
+    if (!engine.hasIndexTasks() || !disksFull.getAsBoolean()) {
+      return engine.hasIndexTasks();
+    }
+    try (StateView view = engine.view()) {
+      return !view.read(IndexMaintenance::isBuildNext);
+    }
   }
 
   private void proposeWhileDue(Function<Engine, Boolean> isDue, Command command) throws Exception {

@@ -11,6 +11,7 @@ import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
@@ -65,6 +66,7 @@ public record WriteValidator(int valueBytes) {
         checkValues(operation.getTransaction().getOtherwiseList());
       }
       case PUT_DOCUMENTS -> checkDocuments(operation.getPutDocuments());
+      case UPDATE_DOCUMENTS -> checkUpdate(operation.getUpdateDocuments());
       default -> {}
     }
   }
@@ -75,7 +77,12 @@ public record WriteValidator(int valueBytes) {
         checkValue(step.getPut().getValue());
       }
       checkDocuments(step.getPutDocuments());
+      checkUpdate(step.getUpdateDocuments());
     }
+  }
+
+  private void checkUpdate(UpdateDocuments update) {
+    checkSize("update", update.getSet().getSerializedSize());
   }
 
   private void checkDocuments(PutDocuments put) {

@@ -1,0 +1,71 @@
+package io.quorate.document;
+
+import com.google.protobuf.CodedOutputStream;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Limits;
+import io.quorate.command.MetadataValueOrder;
+import io.quorate.command.Result;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Field;
+import io.quorate.proto.v1.Fields;
+import io.quorate.store.WorkBudget;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the changes of an update to stored documents, and enforces the limits that a put of the
+ * result would have to meet. A document that already exceeds a limit on its number of values can be
+ * updated as long as that number does not grow.
+ */
+record MetadataPatch(
+    StoredCollection collection, DocumentOperation.Update update, WorkBudget budget) {
+  /** Sets the document's metadata to the updated stored metadata. Returns a rejection or null. */
+  @Nullable Result apply(DocumentRecord stored, Document.Builder document) {
+    String id = document.getId();
+    Fields before = stored.fields();
+    int valuesBefore = MetadataValueOrder.count(before);
+    budget.compare(valuesBefore + update.set().getFieldsCount() + update.unset().size(), 0);
+    var editor = new MetadataEditor(before);
+    update.unset().forEach(editor::unset);
+    for (Field field : update.set().getFieldsList()) {
+      if (!editor.set(field.getName(), field.getValue())) {
+        return new Result.Rejected(
+            Result.Reason.INVALID,
+            "cannot set \"%s\" in document \"%s\", because one of its parents is not an object"
+                .formatted(field.getName(), id),
+            0);
+      }
+    }
+    Fields after = editor.build();
+    int values = MetadataValueOrder.count(after);
+    budget.compare(Math.max(0, values - valuesBefore), 0);
+    if (values > Math.max(valuesBefore, Limits.WRITE_VALUES)) {
+      return tooLarge(id, values + " metadata values", Limits.WRITE_VALUES);
+    }
+    int bytes = document.setMetadata(after).build().getSerializedSize() + vectorBytes(stored);
+    if (bytes > Limits.VALUE_BYTES) {
+      return tooLarge(id, bytes + " bytes", Limits.VALUE_BYTES);
+    }
+    int indexed = collection.indexedValues(after);
+    if (indexed > Limits.INDEXED_VALUES && indexed > collection.indexedValues(before)) {
+      return new Result.Rejected(
+          Result.Reason.INVALID, StoredCollection.tooManyIndexedValues(id, indexed), 0);
+    }
+    return null;
+  }
+
+  /** Returns the size that the stored vector has within an encoded document. */
+  private int vectorBytes(DocumentRecord stored) {
+    int bytes = Float.BYTES * collection.options().getDimension();
+    return stored.hasVector()
+        ? CodedOutputStream.computeUInt32Size(Document.VECTOR_FIELD_NUMBER, bytes) + bytes
+        : 0;
+  }
+
+  private static Result tooLarge(String id, String size, int limit) {
+    return new Result.Rejected(
+        Result.Reason.TOO_LARGE,
+        "document \"%s\" would have %s after the update, but at most %s are allowed"
+            .formatted(id, size, limit),
+        0);
+  }
+}

@@ -1,0 +1,148 @@
+package io.quorate.engine;
+
+import static io.quorate.TestMetadata.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.Entry;
+import io.quorate.command.InvalidCommandException;
+import io.quorate.command.KvOperation;
+import io.quorate.command.Limits;
+import io.quorate.command.Precondition;
+import io.quorate.command.Result;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.EmbedderConfig;
+import io.quorate.proto.v1.GetDocuments;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests partial updates of documents, and the embedder setting of collections. */
+class DocumentUpdateTest extends EngineFixture {
+  private static final EmbedderConfig EMBEDDER =
+      EmbedderConfig.newBuilder().setUrl("http://[::1]:8080/v1").setField("text").build();
+
+  private void create(Map<String, ?> metadata) {
+    driver.run(
+        new DocumentOperation.CreateCollection(
+            Collection.newBuilder().setName("c").setDimension(1).addIndexes("a.n").build()));
+    var document = Document.newBuilder().setId("d").addVector(2).setMetadata(fields(metadata));
+    driver.run(new DocumentOperation.Put("c", List.of(document.build()), Precondition.NONE));
+  }
+
+  private static DocumentOperation.Update update(Map<String, ?> set, String... unset) {
+    return new DocumentOperation.Update("c", List.of("d"), fields(set), List.of(unset), Precondition.NONE);
+  }
+
+  private Document stored() {
+    try (StateView view = driver.engine.view()) {
+      var get = GetDocuments.newBuilder().setCollection("c").addIds("d").setVectors(true);
+      return view.documents(get.build()).getDocuments(0);
+    }
+  }
+
+  @Test
+  void setsAndRemovesPathsAndKeepsTheRest() {
+    create(Map.of("a", Map.of("n", 1, "old", 1), "flat.name", 1, "kept", 1));
+    assertEquals(
+        new Result.DocumentsUpdated(List.of(2L)),
+        driver.run(update(Map.of("a.n", 2, "b.c.d", 3, "flat.name", 4), "a.old", "kept.x", "no.x")));
+    assertEquals(
+        fields(Map.of("a", Map.of("n", 2), "b", Map.of("c", Map.of("d", 3)), "flat.name", 4, "kept", 1)),
+        stored().getMetadata());
+    assertEquals(List.of(2f), stored().getVectorList());
+    assertTrue(stored().getRevision() > stored().getCreateRevision());
+  }
+
+  @Test
+  void rejectedUpdateChangesNothing() {
+    create(Map.of("list", List.of(Map.of("n", 1))));
+    Document before = stored();
+    var set = fields(Map.of("n", 1));
+    var missing = new DocumentOperation.Update("c", List.of("d", "x"), set, List.of(), Precondition.NONE);
+    var stale = new DocumentOperation.Update("c", List.of("d"), set, List.of(), Precondition.version(2));
+    var transaction =
+        new KvOperation.Transaction(List.of(), List.of(update(Map.of("m", 1)), missing), List.of());
+    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(missing)));
+    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(transaction)));
+    assertEquals(Result.Reason.PRECONDITION_FAILED, Driver.reason(driver.run(stale)));
+    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(update(Map.of("list.n", 2)))));
+    assertEquals(before, stored());
+  }
+
+  @Test
+  void documentCannotGrowPastItsLimits() {
+    create(Map.of("x", "x".repeat(Limits.VALUE_BYTES - 1000)));
+    int length = 1000;
+    while (Driver.reasonIs(driver.run(update(Map.of("y", "y".repeat(length)))), Result.Reason.TOO_LARGE)) {
+      length--;
+    }
+    // The largest result of an update is exactly the largest document that a put accepts.
+    var largest = Document.newBuilder().setId("d").addVector(2).setMetadata(stored().getMetadata());
+    assertEquals(Limits.VALUE_BYTES, largest.build().getSerializedSize());
+
+    var half = Collections.nCopies(50, Collections.nCopies(1000, true));
+    assertFalse(driver.run(update(Map.of("x", half))).isRejection());
+    assertEquals(Result.Reason.TOO_LARGE, Driver.reason(driver.run(update(Map.of("y", half)))));
+    var indexed = Collections.nCopies(Limits.INDEXED_VALUES + 1, 1);
+    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(update(Map.of("a.n", indexed)))));
+  }
+
+  @Test
+  void updateOfManyDocumentsStaysWithinTheWorkBudget() {
+    create(Map.of());
+    var ids = IntStream.range(0, 1000).mapToObj(Integer::toString).toList();
+    var documents = ids.stream().map(id -> Document.newBuilder().setId(id).build()).toList();
+    driver.run(new DocumentOperation.Put("c", documents, Precondition.NONE));
+    var large = fields(Map.of("x", "x".repeat(100_000)));
+    Result result = driver.run(new DocumentOperation.Update("c", ids, large, List.of(), Precondition.NONE));
+    assertTrue(((Result.Rejected) result).message().contains("work limit"), result::toString);
+    var small = fields(Map.of("a.n", 1));
+    assertFalse(driver.run(new DocumentOperation.Update("c", ids, small, List.of(), Precondition.NONE)).isRejection());
+  }
+
+  @Test
+  void rejectsInvalidPaths() {
+    for (String path : List.of("a..b", "a.", "a.$b", "a.".repeat(17) + "a", "x", "x.y")) {
+      assertThrows(InvalidCommandException.class, () -> update(Map.of(path, 1), "x"), path);
+    }
+  }
+
+  @Test
+  void newFeaturesNeedTheNewEntryVersion() {
+    var nested = Document.newBuilder().setId("d").setMetadata(fields(Map.of("a", Map.of())));
+    var contains = fields(Map.of("a", Map.of("$contains", "x")));
+    var embedded = Collection.newBuilder().setName("c").setDimension(1).setEmbedder(EMBEDDER);
+    for (Command command :
+        List.of(
+            new DocumentOperation.Put("c", List.of(nested.build()), Precondition.NONE),
+            new DocumentOperation.Delete("c", List.of("d"), Precondition.NONE, contains),
+            new DocumentOperation.CreateCollection(embedded.build()),
+            new KvOperation.Transaction(List.of(), List.of(update(Map.of())), List.of()))) {
+      assertEquals(Entry.DOCUMENT_UPDATES, command.minEntryVersion(), command::toString);
+    }
+  }
+
+  @Test
+  void embedderIsValidatedSetAndRemoved() {
+    create(Map.of());
+    assertEquals(EMBEDDER, setEmbedder(EMBEDDER.toBuilder().clearField().build()).getEmbedder());
+    assertFalse(setEmbedder(EmbedderConfig.getDefaultInstance()).hasEmbedder());
+    for (String url : List.of("", "file:///x", "http://", "http://user:password@host/v1")) {
+      var invalid = EMBEDDER.toBuilder().setUrl(url).build();
+      assertThrows(InvalidCommandException.class, () -> setEmbedder(invalid), url);
+    }
+  }
+
+  private Collection setEmbedder(EmbedderConfig embedder) {
+    var alter = new DocumentOperation.AlterCollection("c", List.of(), List.of(), embedder);
+    return ((Result.CollectionDone) driver.run(alter)).collection();
+  }
+}

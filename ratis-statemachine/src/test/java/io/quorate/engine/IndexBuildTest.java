@@ -1,0 +1,240 @@
+package io.quorate.engine;
+
+import static io.quorate.TestMetadata.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.Seeds;
+import io.quorate.command.Bytes;
+import io.quorate.command.Command;
+import io.quorate.command.DocumentOperation;
+import io.quorate.command.KvOperation;
+import io.quorate.command.Limits;
+import io.quorate.command.Precondition;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.Result;
+import io.quorate.document.SearchIndex;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.CountDocuments;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.WorkBudget;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests adding and dropping indexes on collections that have documents. */
+class IndexBuildTest extends EngineFixture {
+  private static final List<String> PATHS = List.of("n", "a.n", "a.t", "items.n");
+
+  /**
+   * Applies the same random writes to two collections, one of which never has an index. The other
+   * one's indexes are added, built and dropped in between, and the engine is restarted at random.
+   */
+  @Test
+  void indexedResultsEqualUnindexedResults(@TempDir Path root) {
+    int[] run = {0};
+    Seeds.check(2, random -> compareUnderWrites(random, root.resolve("run" + run[0]++)));
+  }
+
+  private void compareUnderWrites(Random random, Path state) {
+    reopen(state);
+    create("plain");
+    create("c");
+    int restartsWhileBuilding = 0;
+    int readsOfBuiltIndexes = 0;
+    for (int step = 0; step < 400; step++) {
+      var commands = new ArrayList<Command>();
+      for (int i = random.nextInt(6); i >= 0; i--) {
+        String path = PATHS.get(random.nextInt(PATHS.size()));
+        long seed = random.nextLong();
+        switch (random.nextInt(40)) {
+          case 0, 1, 2 -> commands.add(alter(List.of(path), List.of()));
+          case 3 -> commands.add(alter(List.of(), List.of(path)));
+          case 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15 ->
+              commands.add(new Command.MaintainIndexes(1 + random.nextInt(12)));
+          default -> {
+            commands.add(write("plain", new Random(seed)));
+            commands.add(write("c", new Random(seed)));
+          }
+        }
+      }
+      driver.entry(commands.stream().map(ProposedCommand::of).toArray(ProposedCommand[]::new));
+      Collection collection = describe();
+      if (collection.getBuildingIndexesCount() > 0 && restartsWhileBuilding * 130 < step) {
+        reopen(state);
+        restartsWhileBuilding++;
+        assertTrue(driver.engine.hasIndexTasks());
+      }
+      readsOfBuiltIndexes += collection.getIndexesCount() - collection.getBuildingIndexesCount();
+      for (String path : PATHS) {
+        String operator = List.of("$eq", "$gte", "$lt").get(random.nextInt(3));
+        Fields filter = fields(Map.of(path, Map.of(operator, scalar(random))));
+        List<String> expected = query("plain", filter);
+        assertEquals(expected, query("c", filter), filter::toString);
+        assertEquals(expected.size(), count(filter));
+      }
+    }
+    assertTrue(restartsWhileBuilding > 0 && readsOfBuiltIndexes > 0);
+    driver.run(alter(PATHS, List.of()));
+    finishTasks();
+    driver.run(alter(List.of(), PATHS));
+    finishTasks();
+    assertEquals(0, indexRecords());
+    try (StateView view = driver.engine.view()) {
+      assertTrue(view.scrub().isClean(), "the digest must match the records");
+    }
+  }
+
+  private static Command write(String collection, Random random) {
+    String id = "d" + random.nextInt(60);
+    Object items = List.of(Map.of("n", scalar(random)), Map.of("n", List.of(scalar(random), 1)));
+    return switch (random.nextInt(8)) {
+      case 0 ->
+          new DocumentOperation.Delete(
+              collection, List.of(id), Precondition.NONE, fields(Map.of("a.n", Map.of("$ne", 1))));
+      case 1, 2, 3 -> {
+        Map<String, ?> set = random.nextBoolean() ? Map.of("a.n", scalar(random)) : Map.of("items", items);
+        List<String> unset = List.of(random.nextBoolean() ? "n" : "a.t");
+        var update = new DocumentOperation.Update(collection, List.of(id), fields(set), unset, Precondition.NONE);
+        // The second update fails if its document is missing, which rolls back the first one.
+        var other =
+            new DocumentOperation.Update(
+                collection, List.of("d" + random.nextInt(60)), fields(Map.of("n", 1)), List.of(), Precondition.NONE);
+        yield new KvOperation.Transaction(List.of(), List.of(update, other), List.of());
+      }
+      default ->
+          put(
+              collection,
+              id,
+              Map.of("n", scalar(random), "a", Map.of("n", scalar(random), "t", scalar(random)), "items", items));
+    };
+  }
+
+  private static Object scalar(Random random) {
+    return List.<Object>of(0, 1, 2, 1.5, "", "a", "b", true).get(random.nextInt(8));
+  }
+
+  @Test
+  void chunksStayWithinTheWorkBudget() {
+    create("c");
+    var values = IntStream.range(0, Limits.INDEXED_VALUES).boxed().toList();
+    for (int i = 0; i < 80; i++) {
+      driver.run(put("c", "d" + i, Map.of("n", values)));
+    }
+    driver.run(alter(List.of("n"), List.of()));
+    driver.run(new Command.MaintainIndexes(1000));
+    assertTrue(indexRecords() > 0 && indexRecords() < WorkBudget.OPERATION_UNITS / 2);
+    assertEquals(List.of("n"), describe().getBuildingIndexesList());
+    finishTasks();
+    assertEquals(80 * values.size(), indexRecords());
+    assertEquals(List.of(), describe().getBuildingIndexesList());
+  }
+
+  @Test
+  void documentWithTooManyValuesIsStillFoundAndUpdated() {
+    create("c");
+    driver.run(put("c", "large", Map.of("n", IntStream.range(0, 1000).boxed().toList())));
+    driver.run(alter(List.of("n"), List.of()));
+    finishTasks();
+    assertEquals(1, indexRecords());
+    var update =
+        new DocumentOperation.Update("c", List.of("large"), fields(Map.of("x", 1)), List.of(), Precondition.NONE);
+    assertFalse(driver.run(update).isRejection());
+    assertEquals(List.of("large"), query("c", fields(Map.of("n", 999))));
+    assertEquals(List.of(), query("c", fields(Map.of("n", 1000))));
+    driver.run(put("c", "large", Map.of()));
+    assertEquals(0, indexRecords());
+  }
+
+  @Test
+  void droppingTheCollectionEndsItsTasks() {
+    create("c");
+    driver.run(put("c", "a", Map.of("n", 1)));
+    driver.run(put("c", "b", Map.of("n", 1)));
+    driver.run(alter(List.of("n"), List.of()));
+    driver.run(new Command.MaintainIndexes(1));
+    driver.run(new DocumentOperation.DropCollection("c"));
+    create("c");
+    finishTasks();
+    driver.run(new Command.DeleteDropped(100));
+    assertEquals(0, indexRecords());
+    assertEquals(List.of(), describe().getIndexesList());
+  }
+
+  @Test
+  void rejectedChangeLeavesNoTask() {
+    create("c");
+    driver.run(put("c", "a", Map.of()));
+    driver.run(alter(IntStream.range(0, 16).mapToObj(i -> "f" + i).toList(), List.of()));
+    finishTasks();
+    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(alter(List.of("n"), List.of()))));
+    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(alter(List.of(), List.of("f0", "n")))));
+    assertFalse(driver.engine.hasIndexTasks());
+    assertFalse(driver.run(alter(List.of("n"), List.of("f0"))).isRejection());
+  }
+
+  private void reopen(Path state) {
+    driver.close();
+    driver = new Driver(state);
+  }
+
+  private void create(String name) {
+    driver.run(new DocumentOperation.CreateCollection(Collection.newBuilder().setName(name).build()));
+  }
+
+  private static Command put(String collection, String id, Map<String, ?> metadata) {
+    var document = Document.newBuilder().setId(id).setMetadata(fields(metadata)).build();
+    return new DocumentOperation.Put(collection, List.of(document), Precondition.NONE);
+  }
+
+  private static Command alter(List<String> add, List<String> drop) {
+    return new DocumentOperation.AlterCollection("c", add, drop, null);
+  }
+
+  private void finishTasks() {
+    while (driver.engine.hasIndexTasks()) {
+      driver.run(new Command.MaintainIndexes(1000));
+    }
+  }
+
+  private Collection describe() {
+    try (StateView view = driver.engine.view()) {
+      return view.collections(ListCollections.newBuilder().setName("c").build(), SearchIndex.NONE)
+          .getCollections(0);
+    }
+  }
+
+  private List<String> query(String collection, Fields filter) {
+    var query = QueryDocuments.newBuilder().setCollection(collection).setFilter(filter).build();
+    try (StateView view = driver.engine.view()) {
+      return view.documents(query, () -> {}).getDocumentsList().stream().map(Document::getId).toList();
+    }
+  }
+
+  private long count(Fields filter) {
+    try (StateView view = driver.engine.view()) {
+      return view.count(CountDocuments.newBuilder().setCollection("c").setFilter(filter).build(), () -> {});
+    }
+  }
+
+  private int indexRecords() {
+    try (StateView view = driver.engine.view()) {
+      return view.read(
+          state -> {
+            var keys = new ArrayList<Bytes>();
+            state.scanPrefix(ColumnFamily.DOCUMENT, Bytes.utf8("i"), (key, _) -> keys.add(key));
+            return keys.size();
+          });
+    }
+  }
+}
