@@ -57,11 +57,18 @@ public interface AsyncDocumentCollection {
   AsyncDocumentCollection withTimeout(Duration timeout);
 
   /**
+   * Returns a view whose writes compute missing vectors with the collection's embedder, as described
+   * for {@link DocumentCollection#withServerEmbedding}.
+   *
+   * @return the new view
+   */
+  AsyncDocumentCollection withServerEmbedding();
+
+  /**
    * Creates the collection. This is the asynchronous form of {@link
    * DocumentCollection#create(CollectionOptions)}.
    *
-   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
-   *     changed later
+   * @param options the dimension, the metric, the indexes, the text fields and the embedder
    * @return a future that completes with the new collection
    */
   CompletableFuture<CollectionInfo> create(CollectionOptions options);
@@ -70,8 +77,7 @@ public interface AsyncDocumentCollection {
    * Creates the collection unless it exists. This is the asynchronous form of {@link
    * DocumentCollection#createIfAbsent(CollectionOptions)}.
    *
-   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
-   *     changed later
+   * @param options the dimension, the metric, the indexes, the text fields and the embedder
    * @return a future that completes with the new or existing collection
    */
   CompletableFuture<CollectionInfo> createIfAbsent(CollectionOptions options);
@@ -84,6 +90,15 @@ public interface AsyncDocumentCollection {
    *     does not exist
    */
   CompletableFuture<Optional<CollectionInfo>> describe();
+
+  /**
+   * Changes the indexes or the embedder of the collection. This is the asynchronous form of {@link
+   * DocumentCollection#alter(CollectionChanges)}.
+   *
+   * @param changes at least one change; a collection may have at most 16 indexes
+   * @return a future that completes with the altered collection
+   */
+  CompletableFuture<CollectionInfo> alter(CollectionChanges changes);
 
   /**
    * Deletes the collection and all of its documents. This is the asynchronous form of {@link
@@ -170,6 +185,18 @@ public interface AsyncDocumentCollection {
   CompletableFuture<WriteDocumentsResult> replaceIfRevision(Document document, long revision);
 
   /**
+   * Changes metadata fields of documents atomically. This is the asynchronous form of {@link
+   * DocumentCollection#updateMetadata(List, Map, List)}.
+   *
+   * @param ids at most 1,000 distinct document IDs
+   * @param set the fields to add or overwrite; a null value is stored as null
+   * @param remove the fields to remove; absent fields are ignored
+   * @return a future that completes with the new versions, and the acknowledgment of the write
+   */
+  CompletableFuture<WriteDocumentsResult> updateMetadata(
+      List<String> ids, Map<String, ?> set, List<String> remove);
+
+  /**
    * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
    * This is the asynchronous form of {@link DocumentCollection#updateMetadata(String, Map, List)}.
    *
@@ -179,8 +206,10 @@ public interface AsyncDocumentCollection {
    * @return a future that completes with the document's new version, and the acknowledgment of the
    *     write
    */
-  CompletableFuture<WriteDocumentsResult> updateMetadata(
-      String id, Map<String, ?> set, List<String> remove);
+  default CompletableFuture<WriteDocumentsResult> updateMetadata(
+      String id, Map<String, ?> set, List<String> remove) {
+    return updateMetadata(List.of(id), set, remove);
+  }
 
   /**
    * Adds or overwrites metadata fields of a document atomically. This is the asynchronous form of
@@ -251,6 +280,26 @@ public interface AsyncDocumentCollection {
    * @return a future that completes with the page, with a token for the next page if there is one
    */
   CompletableFuture<DocumentPage> query(DocumentQuery query);
+
+  /**
+   * Counts the documents that match a filter. This is the asynchronous form of {@link
+   * DocumentCollection#count(Filter)}.
+   *
+   * @param filter the filter that documents must match
+   * @return a future that completes with the exact number of matching documents
+   */
+  CompletableFuture<Long> count(Filter filter);
+
+  /**
+   * Searches with a vector that the collection's embedder computes. This is the asynchronous form of
+   * {@link DocumentCollection#searchSimilar(String, String, SearchOptions)}.
+   *
+   * @param query the text to embed; must not be empty
+   * @param text the terms for the full-text search, or an empty string for a pure vector search
+   * @param options the number of hits, the filter and the other search options
+   * @return a future that completes with the hits, best first
+   */
+  CompletableFuture<SearchResult> searchSimilar(String query, String text, SearchOptions options);
 
   /**
    * Finds the documents whose vectors are nearest to a query vector. This is the asynchronous form

@@ -7,12 +7,13 @@ import java.util.List;
  * Describes a collection that exists or was just dropped. Immutable.
  *
  * @param name the name of the collection
- * @param options the options that the collection was created with
+ * @param options the current options
  * @param analyzer the version of the text analyzer; it is fixed at creation, and is 0 without text
  *     fields
  * @param createIndex the index of the log entry that created the collection
  * @param documents the number of documents
  * @param indexing the progress of the collection's search indexes on the responding node
+ * @param buildingIndexes the indexed fields whose indexes are still being built
  */
 public record CollectionInfo(
     String name,
@@ -20,19 +21,22 @@ public record CollectionInfo(
     int analyzer,
     long createIndex,
     long documents,
-    List<IndexProgress> indexing) {
+    List<IndexProgress> indexing,
+    List<String> buildingIndexes) {
   /**
-   * Creates a description, copying the list of indexes.
+   * Creates a description, copying the lists.
    *
    * @param name the name of the collection
-   * @param options the options that the collection was created with
+   * @param options the current options
    * @param analyzer the version of the text analyzer
    * @param createIndex the index of the log entry that created the collection
    * @param documents the number of documents
    * @param indexing the progress of the collection's search indexes on the responding node
+   * @param buildingIndexes the indexed fields whose indexes are still being built
    */
   public CollectionInfo {
     indexing = List.copyOf(indexing);
+    buildingIndexes = List.copyOf(buildingIndexes);
   }
 
   /**

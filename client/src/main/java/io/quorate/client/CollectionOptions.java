@@ -1,17 +1,19 @@
 package io.quorate.client;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
- * Specifies how to create a collection. The options cannot be changed after creation. Immutable.
+ * Specifies how to create a collection. Only the indexes and the embedder can be {@linkplain DocumentCollection#alter changed} later. Immutable.
  *
  * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
  * @param metric the distance metric for vector search
  * @param indexes the metadata fields to index for filtering, at most 16
  * @param textFields the metadata fields to index for full-text search, at most 16
+ * @param embedder the service with which the cluster computes vectors from text, if any
  */
 public record CollectionOptions(
-    int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields) {
+    int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields, Optional<EmbedderConfig> embedder) {
   /**
    * Creates options, copying the lists.
    *
@@ -19,6 +21,7 @@ public record CollectionOptions(
    * @param metric the distance metric for vector search
    * @param indexes the metadata fields to index for filtering, at most 16
    * @param textFields the metadata fields to index for full-text search, at most 16
+   * @param embedder the service with which the cluster computes vectors from text, if any
    * @throws IllegalArgumentException if the dimension is negative
    */
   public CollectionOptions {
@@ -28,6 +31,20 @@ public record CollectionOptions(
     }
     indexes = List.copyOf(indexes);
     textFields = List.copyOf(textFields);
+  }
+
+  /**
+   * Creates options without an embedder.
+   *
+   * @param dimension the vector dimension, 1 to 4,096
+   * @param metric the distance metric for vector search
+   * @param indexes the metadata fields to index for filtering, at most 16
+   * @param textFields the metadata fields to index for full-text search, at most 16
+   * @throws IllegalArgumentException if the dimension is negative
+   */
+  public CollectionOptions(
+      int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields) {
+    this(dimension, metric, indexes, textFields, Optional.empty());
   }
 
   /** {@return options for a collection whose documents have no vectors} */
@@ -55,7 +72,7 @@ public record CollectionOptions(
    * @return the new options
    */
   public CollectionOptions withIndexes(String... fields) {
-    return new CollectionOptions(dimension, metric, List.of(fields), textFields);
+    return new CollectionOptions(dimension, metric, List.of(fields), textFields, embedder);
   }
 
   /**
@@ -66,6 +83,18 @@ public record CollectionOptions(
    * @return the new options
    */
   public CollectionOptions withTextFields(String... fields) {
-    return new CollectionOptions(dimension, metric, indexes, List.of(fields));
+    return new CollectionOptions(dimension, metric, indexes, List.of(fields), embedder);
+  }
+
+  /**
+   * Returns a copy with an embedder, which {@link DocumentCollection#withServerEmbedding} and {@link
+   * DocumentCollection#searchSimilar(String, SearchOptions)} use. Creating such a collection needs
+   * the admin permission on the cluster.
+   *
+   * @param config the embedder, whose vectors must have the collection's dimension
+   * @return the new options
+   */
+  public CollectionOptions withEmbedder(EmbedderConfig config) {
+    return new CollectionOptions(dimension, metric, indexes, textFields, Optional.of(config));
   }
 }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds an ID, metadata and an optional vector in a {@link DocumentCollection}. Immutable.
  *
- * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a list of
- * these. Other types are converted, in documents and in {@link Filter filters} alike:
+ * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a List or Map
+ * of these, nested up to 16 levels deep. Other types are converted, in documents and in {@link Filter filters} alike:
  *
  * <ul>
  *   <li>Byte, Short, Integer and BigInteger become Long.
@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  *   <li>UUID, Character and LocalDate become their string form, and an enum constant its name.
  *   <li>Instant becomes a string that sorts in time order: {@code 2024-02-29T12:00:00.000000000Z}.
  *   <li>A {@link java.util.Collection} or an array, except byte[] and char[], becomes a list.
- *   <li>In a document, a nested Map is flattened: {@code {a: {b: 1}}} becomes the field {@code
- *       a.b}.
  * </ul>
  *
  * <p>Any other value causes an {@link IllegalArgumentException}.
@@ -176,7 +174,7 @@ public final class Document {
   }
 
   /**
-   * Returns a copy with a metadata field added or replaced. The copy's version is 0.
+   * Returns a copy with a top-level metadata field added or replaced. The copy's version is 0.
    *
    * @param field the field name, 1 to 256 bytes in UTF-8
    * @param value the field value, which may be null
@@ -232,11 +230,21 @@ public final class Document {
   /**
    * Returns the value of a metadata field.
    *
-   * @param field the field name
+   * @param field the field name, or a dotted path through nested maps such as {@code author.name}
    * @return the value, or null if the field is null or absent
    */
   public @Nullable Object get(String field) {
-    return metadata.get(field);
+    return get(metadata, field);
+  }
+
+  private static @Nullable Object get(Map<?, ?> object, String path) {
+    var dot = path.indexOf('.');
+    if (dot < 0 || object.containsKey(path)) {
+      return object.get(path);
+    }
+    return object.get(path.substring(0, dot)) instanceof Map<?, ?> child
+        ? get(child, path.substring(dot + 1))
+        : null;
   }
 
   /**

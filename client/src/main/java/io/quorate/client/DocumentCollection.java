@@ -66,14 +66,23 @@ public interface DocumentCollection {
    */
   DocumentCollection withTimeout(Duration timeout);
 
+  /**
+   * Returns a view whose inserts, upserts and replacements compute missing vectors with the
+   * collection's {@linkplain CollectionOptions#embedder embedder}. The receiving node embeds the text
+   * in the embedder's field before the write is replicated. If that fails, the write throws {@link
+   * EmbedderFailedException} and changes nothing.
+   *
+   * @return the new view
+   */
+  DocumentCollection withServerEmbedding();
+
   /** {@return an asynchronous view with the same settings} */
   AsyncDocumentCollection async();
 
   /**
    * Creates the collection.
    *
-   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
-   *     changed later
+   * @param options the dimension, the metric, the indexes, the text fields and the embedder
    * @return the new collection
    * @throws PreconditionFailedException if the collection already exists
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -84,11 +93,10 @@ public interface DocumentCollection {
   /**
    * Creates the collection unless it exists. Several clients may call this method concurrently.
    *
-   * @param options the dimension, the metric, the indexes and the text fields, which cannot be
-   *     changed later
+   * @param options the dimension, the metric, the indexes, the text fields and the embedder
    * @return the new or existing collection
    * @throws PreconditionFailedException if the collection exists with a different dimension,
-   *     metric, set of indexes or set of text fields
+   *     metric or set of text fields, or lacks a requested index or embedder
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -101,6 +109,46 @@ public interface DocumentCollection {
    * @throws QuorateException if the call fails or times out
    */
   Optional<CollectionInfo> describe();
+
+  /**
+   * Changes the indexes or the embedder of the collection atomically.
+   *
+   * <p>Returns without waiting for added indexes, which are built in the background and listed in
+   * {@link CollectionInfo#buildingIndexes} until then. Reads and writes continue, and filters return
+   * the same results with and without an index.
+   *
+   * @param changes at least one change; a collection may have at most 16 indexes
+   * @return the altered collection
+   * @throws NotFoundException if the collection or an index to drop does not exist
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
+  CollectionInfo alter(CollectionChanges changes);
+
+  /**
+   * Adds an index unless it exists. See {@link #alter} for details.
+   *
+   * @param field the field name or dotted path
+   * @return the altered collection
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
+  default CollectionInfo addIndex(String field) {
+    return alter(CollectionChanges.NONE.withAddedIndexes(field));
+  }
+
+  /**
+   * Drops an index. Its disk space is reclaimed in the background.
+   *
+   * @param field the field name or dotted path
+   * @return the altered collection
+   * @throws NotFoundException if the index does not exist
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
+  default CollectionInfo dropIndex(String field) {
+    return alter(CollectionChanges.NONE.withDroppedIndexes(field));
+  }
 
   /**
    * Deletes the collection and all of its documents.
@@ -243,11 +291,30 @@ public interface DocumentCollection {
   WriteDocumentsResult replaceIfRevision(Document document, long revision);
 
   /**
-   * Changes metadata fields of a document atomically, and keeps its vector and its other fields.
+   * Changes metadata fields of documents atomically, and keeps their vectors and other fields.
+   * Concurrent updates of different fields do not overwrite each other.
    *
-   * <p>Reads the document and writes it back with a version check. If another write changes the
-   * document in between, both steps are retried until the timeout expires, so no concurrent change
-   * is lost.
+   * <p>A dotted path such as {@code author.name} changes one field of a nested map, and creates
+   * missing parents. A map as a value replaces the entire field. At most 1,000 paths are allowed, and
+   * none may contain another.
+   *
+   * @param ids at most 1,000 distinct document IDs
+   * @param set the fields to add or overwrite; a null value is stored as null
+   * @param remove the fields to remove; absent fields are ignored
+   * @return the new versions, and the acknowledgment of the write
+   * @throws NotFoundException if any of the documents does not exist; nothing was written
+   * @throws InvalidArgumentException if a parent of a path to set exists but is not a map
+   * @throws TooLargeException if a document or the write would exceed a limit
+   * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
+   *     field is both set and removed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the write may have been applied
+   */
+  WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove);
+
+  /**
+   * Changes metadata fields of one document. See {@link #updateMetadata(List, Map, List)} for
+   * details.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
    * @param set the fields to add or overwrite; a null value is stored as null
@@ -259,10 +326,12 @@ public interface DocumentCollection {
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
-  WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove);
+  default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
+    return updateMetadata(List.of(id), set, remove);
+  }
 
   /**
-   * Adds or overwrites metadata fields of a document atomically. See {@link #updateMetadata(String,
+   * Adds or overwrites metadata fields of a document atomically. See {@link #updateMetadata(List,
    * Map, List)} for details.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
@@ -379,6 +448,16 @@ public interface DocumentCollection {
   }
 
   /**
+   * Counts the documents that match a filter, in one snapshot.
+   *
+   * @param filter the filter; {@link Filter#all()} takes constant time, and any other filter reads
+   *     the documents that no index excludes
+   * @return the exact number of matching documents
+   * @throws QuorateException if the call fails or times out
+   */
+  long count(Filter filter);
+
+  /**
    * Finds the documents whose vectors are nearest to a query vector. The search may be approximate
    * in a large collection; see {@link SearchResult#exact}.
    *
@@ -461,7 +540,34 @@ public interface DocumentCollection {
   WatchBuilder watch();
 
   /**
-   * Returns a view of this collection that computes vectors from text.
+   * Finds the documents that are nearest to a query, which the collection's {@linkplain
+   * CollectionOptions#embedder embedder} converts to a vector.
+   *
+   * @param query the text to embed; must not be empty
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws EmbedderFailedException if the embedder is unreachable or its response is invalid
+   * @throws QuorateException if the call fails or times out
+   */
+  default SearchResult searchSimilar(String query, SearchOptions options) {
+    return searchSimilar(query, "", options);
+  }
+
+  /**
+   * Runs a {@linkplain #search(float[], String, SearchOptions) hybrid search} whose vector is
+   * computed by the collection's embedder.
+   *
+   * @param query the text to embed; must not be empty
+   * @param text the terms for the full-text search, or an empty string for a pure vector search
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws EmbedderFailedException if the embedder is unreachable or its response is invalid
+   * @throws QuorateException if the call fails or times out
+   */
+  SearchResult searchSimilar(String query, String text, SearchOptions options);
+
+  /**
+   * Returns a view of this collection that computes vectors from text on the client.
    *
    * @param embedder the embedder, whose vectors must have the collection's dimension
    * @param field the metadata field that stores each document's text

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Filter.eq("lang", "en").and(Filter.gte("year", 2020))
  * }</pre>
  *
- * <p>A list field matches if any of its elements matches. A missing field is not equal to any
+ * <p>A field may be a dotted path such as {@code author.name}, which continues through every object
+ * in a list. A list field matches if any of its elements matches. A missing field is not equal to any
  * value, not even null. Numbers are compared numerically, regardless of their type. Values of
  * different kinds, such as a string and a number, are never equal, less or greater.
  *
@@ -186,6 +187,19 @@ public final class Filter {
    */
   public static Filter hasAll(String field, Object... values) {
     return comparison(field, "$all", list(values));
+  }
+
+  /**
+   * Matches documents whose field is a string that contains the given text, or a list with such a
+   * string. The comparison is case-sensitive and never uses an index. A filter may have at most 16
+   * of these conditions.
+   *
+   * @param field the name of the metadata field
+   * @param text the substring to find
+   * @return the filter
+   */
+  public static Filter contains(String field, String text) {
+    return comparison(field, "$contains", text);
   }
 
   /**

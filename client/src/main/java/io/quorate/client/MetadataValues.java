@@ -27,10 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetadataValues {
   /**
-   * The maximum nesting depth, which prevents infinite recursion on a map or list that contains
-   * itself.
+   * The maximum nesting depth of a filter, which prevents infinite recursion on a map or list that
+   * contains itself.
    */
-  private static final int MAX_DEPTH = 32;
+  private static final int MAX_FILTER_DEPTH = 32;
+
+  /** The server's limit on the maps and lists that enclose a value within a metadata field. */
+  private static final int MAX_METADATA_DEPTH = 16;
 
   /** Formats instants with a fixed width, so that the strings sort in time order. */
   private static final DateTimeFormatter INSTANT =
@@ -38,29 +41,25 @@ final class MetadataValues {
 
   private MetadataValues() {}
 
-  /** Converts metadata, and flattens nested maps to dotted field names. */
+  /** Converts metadata. The fields of every object are sorted by name. */
   static Map<String, @Nullable Object> metadata(Map<String, ?> metadata) {
+    return object("", metadata, 0);
+  }
+
+  private static Map<String, @Nullable Object> object(String prefix, Map<?, ?> map, int depth) {
     var fields = new TreeMap<String, @Nullable Object>();
-    flatten("", metadata, fields, 0);
+    map.forEach((key, value) -> fields.put(name(key), nested(prefix + name(key), value, depth)));
     return Collections.unmodifiableMap(fields);
   }
 
-  private static void flatten(
-      String prefix, Map<?, ?> map, Map<String, @Nullable Object> into, int depth) {
-    for (var entry : map.entrySet()) {
-      var field = prefix + name(entry.getKey());
-      if (entry.getValue() instanceof Map<?, ?> nested) {
-        checkDepth(field, depth);
-        if (nested.isEmpty()) {
-          throw invalid(field, "is an empty map, which cannot be stored; omit it");
-        }
-        flatten(field + ".", nested, into, depth + 1);
-      } else if (into.containsKey(field)) {
-        throw invalid(field, "occurs twice after nested maps are flattened");
-      } else {
-        into.put(field, value(field, entry.getValue()));
-      }
+  private static @Nullable Object nested(String path, @Nullable Object value, int depth) {
+    checkDepth(path, depth, MAX_METADATA_DEPTH);
+    if (value instanceof Map<?, ?> map) {
+      return object(path + ".", map, depth + 1);
     }
+    return value != null && isList(value)
+        ? list(value, element -> nested(path, element, depth + 1))
+        : scalar(path, value);
   }
 
   /** Converts a filter in its JSON form, and keeps its structure. */
@@ -75,7 +74,7 @@ final class MetadataValues {
   }
 
   private static @Nullable Object filterPart(String field, @Nullable Object value, int depth) {
-    checkDepth(field, depth);
+    checkDepth(field, depth, MAX_FILTER_DEPTH);
     if (value instanceof Map<?, ?> map) {
       return filter(map, depth);
     }
@@ -84,7 +83,7 @@ final class MetadataValues {
         : scalar(field, value);
   }
 
-  /** Converts a metadata value, which is a scalar or a list of scalars. */
+  /** Converts the operand of a comparison, which is a scalar or a list of scalars. */
   static @Nullable Object value(String field, @Nullable Object value) {
     return value != null && isList(value)
         ? list(value, element -> scalar(field, element))
@@ -153,7 +152,7 @@ final class MetadataValues {
         field,
         isList(value) || value instanceof Map<?, ?>
             ? "has a list or map where a single value is required"
-            : "must be a string, a number, a boolean, null, or a list of these; found "
+            : "must be a string, a number, a boolean, null, or a list or map of these; found "
                 + value.getClass().getTypeName());
   }
 
@@ -202,9 +201,9 @@ final class MetadataValues {
     throw new IllegalArgumentException("a field name must be a string; found " + key);
   }
 
-  private static void checkDepth(String field, int depth) {
-    if (depth > MAX_DEPTH) {
-      throw invalid(field, "is nested more than " + MAX_DEPTH + " levels deep");
+  private static void checkDepth(String field, int depth, int max) {
+    if (depth > max) {
+      throw invalid(field, "is nested more than " + max + " levels deep");
     }
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -102,6 +103,39 @@ public sealed interface Op {
      */
     public PutDocuments {
       documents = List.copyOf(documents);
+    }
+  }
+
+  /**
+   * Changes metadata fields of existing documents, as {@link DocumentCollection#updateMetadata(List,
+   * Map, List)} does. If a document does not exist, the transaction fails and changes nothing.
+   *
+   * @param collection the name of the collection
+   * @param ids the distinct IDs of the documents; a transaction may contain at most 1,000
+   * @param set the values to set, by field name or dotted path
+   * @param remove the field names or dotted paths to remove
+   */
+  record UpdateDocuments(String collection, List<String> ids, Map<String, ?> set, List<String> remove)
+      implements Op {
+    /**
+     * Creates the operation, copying its arguments.
+     *
+     * @param collection the name of the collection
+     * @param ids the distinct IDs of the documents
+     * @param set the values to set, by field name or dotted path
+     * @param remove the field names or dotted paths to remove
+     * @throws IllegalArgumentException if a value cannot be converted, or a field is both set and
+     *     removed
+     */
+    public UpdateDocuments {
+      ids = List.copyOf(ids);
+      set = MetadataValues.metadata(set);
+      remove = List.copyOf(remove);
+      for (var field : remove) {
+        if (set.containsKey(field)) {
+          throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
+        }
+      }
     }
   }
 
@@ -228,6 +262,19 @@ public sealed interface Op {
    */
   static Op upsert(String collection, Document... documents) {
     return new PutDocuments(collection, List.of(documents));
+  }
+
+  /**
+   * Returns an operation that adds or overwrites metadata fields of an existing document.
+   *
+   * @param collection the name of the collection
+   * @param id the document ID
+   * @param set the values to set, by field name or dotted path
+   * @return the operation
+   * @throws IllegalArgumentException if a value cannot be converted
+   */
+  static Op updateMetadata(String collection, String id, Map<String, ?> set) {
+    return new UpdateDocuments(collection, List.of(id), set, List.of());
   }
 
   /**

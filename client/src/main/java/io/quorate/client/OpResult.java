@@ -85,6 +85,22 @@ public sealed interface OpResult {
   }
 
   /**
+   * Reports the result of updating documents.
+   *
+   * @param versions the new versions, in the order of the IDs
+   */
+  record UpdateDocuments(List<Long> versions) implements OpResult {
+    /**
+     * Creates a result, copying the list.
+     *
+     * @param versions the new versions, in the order of the IDs
+     */
+    public UpdateDocuments {
+      versions = List.copyOf(versions);
+    }
+  }
+
+  /**
    * Reports the result of deleting documents.
    *
    * @param deleted the number of deleted documents
@@ -102,7 +118,7 @@ public sealed interface OpResult {
   }
 
   /**
-   * Reports the result of creating or dropping a collection.
+   * Reports the result of creating, altering or dropping a collection.
    *
    * @param collection the affected collection
    */

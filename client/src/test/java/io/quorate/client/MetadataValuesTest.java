@@ -84,13 +84,11 @@ class MetadataValuesTest {
   }
 
   @Test
-  void nestedMapsAreFlattened() {
-    var document = Document.of("a", new float[0], Map.of("x", Map.of("y", Map.of("z", 1), "w", 2)));
-    assertEquals(Map.of("x.y.z", 1L, "x.w", 2L), document.metadata());
-    assertThrows(
-        IllegalArgumentException.class,
-        () -> Document.of("a", new float[0], Map.of("x", Map.of("y", 1), "x.y", 2)));
-    assertThrows(IllegalArgumentException.class, () -> document.with("empty", Map.of()));
+  void nestedMapsAreConvertedAndReadByPath() {
+    var document = Document.of("a").with("x", Map.of("y", Map.of("z", 1), "w", List.of(Map.of())));
+    assertEquals(Map.of("y", Map.of("z", 1L), "w", List.of(Map.of())), document.get("x"));
+    assertEquals(1L, document.get("x.y.z"));
+    assertEquals(2L, document.with("x.y.z", 2).get("x.y.z"));
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Embedder;
+import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NotFoundException;
@@ -166,15 +167,41 @@ class DocumentSafetyTest {
   }
 
   @Test
+  void deeplyNestedMetadataIsRejected() {
+    Object deepest = 1;
+    for (var i = 0; i < 16; i++) {
+      deepest = Map.of("a", deepest);
+    }
+    var metadata = Map.of("a", deepest);
+    client.kv().transaction(Transaction.when().then(Op.updateMetadata(documents.name(), "a", metadata)));
+    assertEquals(deepest, documents.search(VECTOR, 1).hits().getFirst().document().get("a"));
+    assertEquals(1, documents.count(Filter.eq("a" + ".a".repeat(16), 1)));
+    assertThrows(IllegalArgumentException.class, () -> stored().with("b", metadata));
+    assertThrows(
+        InvalidArgumentException.class, () -> documents.updateMetadata("a", Map.of("b.c", metadata.get("a"))));
+    for (var depth : new int[] {17, 40, 2_000}) {
+      var json = "{'a':".repeat(depth + 1) + "1" + "}".repeat(depth + 1);
+      assertContains("nest", post(400, "put", "'documents':[{'id':'b','metadata':" + json + "}]"));
+      assertContains("nest", post(400, "update", "'id':'a','metadata':" + json));
+      post(400, "query", "'filter':" + json);
+    }
+    assertEquals(1, count());
+    assertEquals(2, stored().version());
+  }
+
+  @Test
   void createIfAbsentComparesTheOptions() {
     var other = client.collection("createdConcurrently");
     var options = CollectionOptions.vectors(2, DistanceMetric.DOT).withIndexes("x", "y");
     var calls = Stream.generate(() -> other.async().createIfAbsent(options)).limit(8).toList();
     assertEquals(1, calls.stream().map(call -> call.join().createIndex()).distinct().count());
     other.createIfAbsent(options.withIndexes("y", "x"));
+    // An index that an operator has added must not stop the application from starting.
+    other.createIfAbsent(options.withIndexes("x"));
     for (var different :
         List.of(
-            options.withIndexes("x"),
+            options.withIndexes("x", "z"),
+            options.withEmbedder(EmbedderConfig.of("http://localhost/v1", "m")),
             options.withTextFields("t"),
             CollectionOptions.vectors(3, DistanceMetric.DOT).withIndexes("x", "y"),
             CollectionOptions.vectors(2, DistanceMetric.COSINE).withIndexes("x", "y"))) {

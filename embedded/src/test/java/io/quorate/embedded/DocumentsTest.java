@@ -63,6 +63,47 @@ class DocumentsTest {
   }
 
   @Test
+  void nestedFieldsAreFilteredSortedSearchedAndUpdated() {
+    var books = client.collection("books");
+    books.create(CollectionOptions.documents().withIndexes("author.born").withTextFields("parts.title"));
+    var first = Map.of("author", Map.of("name", "Ada", "born", 1815L), "parts", List.of(Map.of("title", "Notes"), Map.of("title", "Engines")));
+    books.insert("a", new float[0], first);
+    books.insert("b", new float[0], Map.of("author", Map.of("name", "Charles", "born", 1791)));
+    assertEquals(first, books.get("a").orElseThrow().metadata());
+    assertEquals(1, books.count(Filter.lt("author.born", 1800)));
+    assertEquals(1, books.async().count(Filter.contains("parts.title", "gine")).join());
+    var byAge = new DocumentQuery(Filter.all(), "author.born", false, 10, "", false);
+    assertEquals(List.of("b", "a"), ids(books.query(byAge).documents()));
+    assertEquals(List.of("a"), ids(books.search("engines", 5)));
+
+    var update = Op.updateMetadata("books", "b", Map.of("parts.title", "Engines"));
+    assertEquals(
+        List.of(new OpResult.UpdateDocuments(List.of(2L))),
+        client.kv().transaction(Transaction.when().then(update)).results());
+    assertEquals(2, books.search("engines", 5).hits().size());
+    var both = books.updateMetadata(List.of("a", "b"), Map.of("author.born", 1900), List.of("parts"));
+    assertEquals(List.of(2L, 3L), both.versions());
+    assertEquals(2, books.count(Filter.eq("author.born", 1900).and(Filter.exists("author.name"))));
+    assertEquals(1, books.deleteWhere(Filter.contains("author.name", "harl")).deleted());
+    assertEquals(1, books.count(Filter.all()));
+  }
+
+  @Test
+  void indexIsBuiltInTheBackgroundAndDropped() {
+    documents.upsertAll(
+        IntStream.range(0, 2_500).mapToObj(i -> Document.of("d" + i).with("n", i % 10)).toList());
+    var altered = documents.addIndex("n");
+    assertEquals(List.of("lang", "n"), altered.options().indexes());
+    assertEquals(List.of("n"), altered.buildingIndexes());
+    do {
+      assertEquals(250, documents.count(Filter.eq("n", 3)));
+    } while (!documents.describe().orElseThrow().buildingIndexes().isEmpty());
+    assertEquals(List.of("n"), documents.dropIndex("lang").options().indexes());
+    assertEquals(250, documents.count(Filter.eq("n", 3)));
+    assertThrows(NotFoundException.class, () -> documents.dropIndex("lang"));
+  }
+
+  @Test
   void readsBackAnInsertedDocument() {
     var metadata = Map.of("lang", "en", "year", 2024, "price", 9.5, "tags", List.of("a", "b"));
     var written = documents.insert("doc1", new float[] {1, 0.5f, -0.25f}, metadata);

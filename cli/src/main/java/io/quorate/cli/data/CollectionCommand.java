@@ -1,20 +1,26 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.PluralFormatter;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,6 +30,7 @@ import picocli.CommandLine.Parameters;
     description = "Manages document collections.",
     subcommands = {
       CollectionCommand.CollectionCreateCommand.class,
+      CollectionCommand.CollectionAlterCommand.class,
       CollectionCommand.CollectionListCommand.class,
       CollectionCommand.CollectionDescribeCommand.class,
       CollectionCommand.CollectionDropCommand.class
@@ -38,6 +45,8 @@ public final class CollectionCommand extends CommandGroup {
         "Examples:",
         "  quorate collection create articles --dimension 384 --index lang --index year",
         "  quorate collection create pages --text title --text body",
+        "  quorate collection create notes --dimension 384 \\",
+        "      --embedder http://127.0.0.1:11434/v1/embeddings --model all-minilm",
         "  quorate collection create settings"
       })
   static final class CollectionCreateCommand extends ClientCommand {
@@ -72,15 +81,80 @@ public final class CollectionCommand extends CommandGroup {
 
     @Option(
         names = "--if-not-exists",
-        description = "Succeeds if the collection already exists with the same options.")
+        description = "Succeeds if the collection already exists with these options.")
     private boolean ifNotExists;
+
+    @Mixin private EmbedderOptions embedder = new EmbedderOptions();
 
     @Override
     protected int run(QuorateClient client) {
       var collection = client.collection(name);
-      var options = new CollectionOptions(dimension, metric, indexes, texts);
+      var options = new CollectionOptions(dimension, metric, indexes, texts, embedder.get());
       print(
           output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "alter",
+      description = {
+        "Adds or drops indexes, or changes the embedder of a collection.",
+        "Indexes are built in the background, while reads and writes continue."
+      },
+      footer = {
+        "",
+        "Example:",
+        "  quorate collection alter articles --add-index author.name --drop-index year --wait"
+      })
+  static final class CollectionAlterCommand extends ClientCommand {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    @Parameters(paramLabel = "NAME", description = "Collection name.")
+    private String name = "";
+
+    @Option(
+        names = "--add-index",
+        paramLabel = "FIELD",
+        description = "Metadata field to index. May be repeated.")
+    private List<String> add = new ArrayList<>();
+
+    @Option(
+        names = "--drop-index",
+        paramLabel = "FIELD",
+        description = "Metadata field whose index is dropped. May be repeated.")
+    private List<String> drop = new ArrayList<>();
+
+    @Mixin private EmbedderOptions embedder = new EmbedderOptions();
+
+    @Option(names = "--remove-embedder", description = "Removes the embedder.")
+    private boolean removeEmbedder;
+
+    @Option(names = "--wait", description = "Waits until the added indexes are built.")
+    private boolean wait;
+
+    @Override
+    protected int run(QuorateClient client) throws InterruptedException {
+      if (removeEmbedder && embedder.get().isPresent()) {
+        throw usage("--embedder and --remove-embedder are mutually exclusive");
+      }
+      var changes = new CollectionChanges(add, drop, embedder.get(), removeEmbedder);
+      if (changes.equals(CollectionChanges.NONE)) {
+        throw usage("specify --add-index, --drop-index, --embedder or --remove-embedder");
+      }
+      var collection = client.collection(name);
+      var altered = collection.alter(changes);
+      while (wait && !Collections.disjoint(add, altered.buildingIndexes())) {
+        Thread.sleep(POLL_INTERVAL);
+        altered =
+            collection
+                .describe()
+                .orElseThrow(
+                    () ->
+                        CommandFailure.of(
+                            ExitCode.FAILED, "NOT_FOUND", "collection " + name + " was dropped"));
+      }
+      print(output(), altered);
       return ExitCode.OK;
     }
   }
@@ -104,7 +178,7 @@ public final class CollectionCommand extends CommandGroup {
                     info.documents(),
                     info.options().dimension() == 0 ? "-" : info.options().dimension(),
                     info.options().dimension() == 0 ? "-" : metric(info),
-                    String.join(", ", info.options().indexes()),
+                    indexes(info),
                     String.join(", ", info.options().textFields())));
         output().text(table.toString());
       }
@@ -160,6 +234,12 @@ public final class CollectionCommand extends CommandGroup {
     return collection.options().metric().name().toLowerCase(Locale.ROOT);
   }
 
+  private static String indexes(CollectionInfo collection) {
+    return collection.options().indexes().stream()
+        .map(field -> collection.buildingIndexes().contains(field) ? field + " (building)" : field)
+        .collect(Collectors.joining(", "));
+  }
+
   private static void print(Output output, CollectionInfo collection) {
     if (output.json()) {
       output.document(DocumentParser.json(collection));
@@ -180,12 +260,19 @@ public final class CollectionCommand extends CommandGroup {
                             metric(collection)),
                 options.indexes().isEmpty()
                     ? ""
-                    : ", indexes on " + String.join(", ", options.indexes()),
+                    : ", indexes on " + indexes(collection),
                 options.textFields().isEmpty()
                     ? ""
                     : ", text in %s (text analyzer version %d)"
                         .formatted(
                             String.join(", ", options.textFields()), collection.analyzer())));
+    options
+        .embedder()
+        .ifPresent(
+            embedder ->
+                output.line(
+                    "embedder: %s, model \"%s\", field %s"
+                        .formatted(embedder.url(), embedder.model(), embedder.field())));
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(

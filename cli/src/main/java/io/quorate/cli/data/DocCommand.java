@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Parameters;
       DocCommand.DocGetCommand.class,
       DocCommand.DocDeleteCommand.class,
       DocCommand.DocQueryCommand.class,
+      DocCountCommand.class,
       DocCommand.DocSearchCommand.class,
       DocImportCommand.class
     })
@@ -72,8 +74,8 @@ public final class DocCommand extends CommandGroup {
         names = "--embed",
         paramLabel = "TEXT",
         description =
-            "Computes the vector from TEXT, using --embedder or else a built-in embedder that"
-                + " considers only spelling.")
+            "Computes the vector from TEXT, using --embedder, the collection's embedder, or else a"
+                + " built-in embedder that considers only spelling.")
     private @Nullable String text;
 
     @Option(
@@ -87,6 +89,21 @@ public final class DocCommand extends CommandGroup {
         paramLabel = "NAME",
         description = "Model to request from --embedder.")
     private String model = "";
+
+    /** A text for the cluster to embed, and the metadata field that stores such texts. */
+    record ServerText(String text, String field) {}
+
+    /** Returns the text of --embed if the collection's own embedder should compute the vector. */
+    Optional<ServerText> serverText(DocumentCollection collection) {
+      var query = text;
+      if (query == null || embedder != null || vector != null || file != null) {
+        return Optional.empty();
+      }
+      return collection
+          .describe()
+          .flatMap(found -> found.options().embedder())
+          .map(config -> new ServerText(query, config.field()));
+    }
 
     float @Nullable [] get(DocumentCollection collection) throws IOException {
       if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
@@ -131,14 +148,17 @@ public final class DocCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) throws IOException {
-      var numbers = vector.get(client.collection(collection));
-      var document =
-          Document.of(
-              id, numbers == null ? new float[0] : numbers, DocumentParser.metadata(metadata));
-      print(
-          output(),
-          id,
-          write(write.applyTo(client.collection(collection)), document, numbers != null));
+      var target = write.applyTo(client.collection(collection));
+      var document = Document.of(id, new float[0], DocumentParser.metadata(metadata));
+      var serverText = vector.serverText(target).orElse(null);
+      if (serverText != null) {
+        document = document.with(serverText.field(), serverText.text());
+        print(output(), id, write(target.withServerEmbedding(), document, true));
+      } else {
+        var numbers = vector.get(target);
+        if (numbers != null) document = document.withVector(numbers);
+        print(output(), id, write(target, document, numbers != null));
+      }
       return ExitCode.OK;
     }
   }
@@ -201,8 +221,9 @@ public final class DocCommand extends CommandGroup {
       description = "Changes metadata fields of a document, and keeps its vector and other fields.",
       footer = {
         "",
-        "Example:",
-        "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft"
+        "Examples:",
+        "  quorate doc update articles a1 --metadata '{\"clicks\": 1}' --remove draft",
+        "  quorate doc update articles a1 --metadata '{\"author.name\": \"Ada\"}'"
       })
   static final class DocUpdateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
@@ -211,13 +232,13 @@ public final class DocCommand extends CommandGroup {
     @Parameters(index = "1", paramLabel = "ID", description = "Document ID.")
     private String id = "";
 
-    @Option(names = "--metadata", paramLabel = "JSON", description = "Fields to add or overwrite.")
+    @Option(names = "--metadata", paramLabel = "JSON", description = "Fields to add or overwrite. A dotted name sets a nested field.")
     private String metadata = "{}";
 
     @Option(
         names = "--remove",
         paramLabel = "FIELD",
-        description = "A field to remove. May be repeated.")
+        description = "A field or dotted path to remove. May be repeated.")
     private List<String> remove = new ArrayList<>();
 
     @Mixin private WriteOptions write = new WriteOptions();
@@ -310,7 +331,7 @@ public final class DocCommand extends CommandGroup {
       name = "query",
       description = {
         "Lists the documents that match a filter.",
-        "Field operators: $eq $ne $in $nin $gt $gte $lt $lte $exists $all.",
+        "Field operators: $eq $ne $in $nin $gt $gte $lt $lte $exists $all $contains.",
         "Logical operators: $and $or $not."
       },
       footer = {
@@ -460,8 +481,9 @@ public final class DocCommand extends CommandGroup {
     @Override
     protected int run(QuorateClient client) throws IOException {
       var target = read.applyTo(client.collection(collection));
-      var numbers = vector.get(target);
-      if (numbers == null && text.isEmpty()) {
+      var serverText = vector.serverText(target).orElse(null);
+      var numbers = serverText == null ? vector.get(target) : null;
+      if (serverText == null && numbers == null && text.isEmpty()) {
         throw usage("specify --text, --vector, --vector-file or --embed");
       }
       if (allWords && operator == Operator.OR) throw usage("--all-words contradicts --operator or");
@@ -476,7 +498,7 @@ public final class DocCommand extends CommandGroup {
               allWords || operator == Operator.AND,
               textWeight,
               idsOnly);
-      var found = target.search(numbers == null ? new float[0] : numbers, text, options);
+      var found = serverText != null ? target.searchSimilar(serverText.text(), text, options) : target.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
         output()
             .document(

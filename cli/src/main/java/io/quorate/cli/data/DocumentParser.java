@@ -5,6 +5,7 @@ import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.Document;
+import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
 import io.quorate.json.Json;
 import java.util.ArrayList;
@@ -37,25 +38,16 @@ final class DocumentParser {
   }
 
   static Map<String, ?> metadata(String text) {
-    return flat("the metadata", parse("the metadata", text));
+    return metadata("the metadata", parse("the metadata", text));
   }
 
-  /**
-   * Returns the fields of a JSON object that holds document metadata. Nested objects are rejected,
-   * as in the HTTP API, because metadata is stored as flat fields and the nesting would be lost.
-   */
-  private static Map<String, ?> flat(String label, @Nullable Object json) {
-    var fields = object(label, json);
-    fields.forEach(
-        (name, value) -> {
-          if (value instanceof Map<?, ?>) {
-            throw invalid(
-                label,
-                "has an object in field \"%s\"; use a field for each of its values, such as \"%s.x\""
-                    .formatted(name, name));
-          }
-        });
-    return fields;
+  /** Validates parsed metadata. {@code label} identifies the input in error messages. */
+  static Map<String, ?> metadata(String label, @Nullable Object json) {
+    try {
+      return Document.of("", new float[0], object(label, json)).metadata();
+    } catch (IllegalArgumentException e) {
+      throw invalid(label, "is invalid: " + e.getMessage());
+    }
   }
 
   static Filter filter(String text) {
@@ -105,7 +97,7 @@ final class DocumentParser {
     var numbers = vector == null ? new float[0] : vector(location, vector);
     var metadata = fields.get("metadata");
     try {
-      return Document.of(id, numbers, metadata == null ? Map.of() : flat(location, metadata));
+      return Document.of(id, numbers, metadata == null ? Map.of() : object(location, metadata));
     } catch (IllegalArgumentException e) {
       throw invalid(location, String.valueOf(e.getMessage()));
     }
@@ -129,6 +121,8 @@ final class DocumentParser {
         .add("dimension", collection.options().dimension())
         .add("metric", collection.options().metric().name().toLowerCase(Locale.ROOT))
         .add("indexes", collection.options().indexes())
+        .add("building_indexes", collection.buildingIndexes())
+        .add("embedder", collection.options().embedder().map(DocumentParser::json).orElse(null))
         .add("texts", collection.options().textFields())
         .add("analyzer", collection.analyzer())
         .add("documents", collection.documents())
@@ -142,6 +136,13 @@ final class DocumentParser {
                             .add("documents", index.documents())
                             .add("remaining_ms", index.remaining().toMillis()))
                 .toList());
+  }
+
+  private static Json.Fields json(EmbedderConfig embedder) {
+    return Json.fields()
+        .add("url", embedder.url())
+        .add("model", embedder.model())
+        .add("field", embedder.field());
   }
 
   static Json.Fields json(Document document) {

@@ -62,6 +62,8 @@ final class OpResultJson {
                       .add("keys_deleted", change.keysDeleted()));
       case OpResult.PutDocuments put ->
           Json.fields().add("put_documents", Json.fields().add("versions", put.versions()));
+      case OpResult.UpdateDocuments update ->
+          Json.fields().add("update_documents", Json.fields().add("versions", update.versions()));
       case OpResult.DeleteDocuments delete ->
           Json.fields().add("delete_documents", Json.fields().add("deleted", delete.deleted()));
       case OpResult.CollectionChange change ->

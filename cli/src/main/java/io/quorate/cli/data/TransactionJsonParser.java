@@ -119,12 +119,13 @@ final class TransactionJsonParser {
             new Field("delete_range", () -> set(operation, this::deleteRange)),
             new Field("get", () -> set(operation, this::get)),
             new Field("put_documents", () -> set(operation, this::putDocuments)),
+            new Field("update_documents", () -> set(operation, this::updateDocuments)),
             new Field("delete_documents", () -> set(operation, this::deleteDocuments))));
     return require(
         position,
         operation,
         "an operation must be one of put, delete, delete_range, get, put_documents,"
-            + " delete_documents");
+            + " update_documents, delete_documents");
   }
 
   private Op putDocuments() throws IOException {
@@ -143,6 +144,26 @@ final class TransactionJsonParser {
                         () -> documents.add(DocumentParser.document("a document", input.any()))))));
     return new Op.PutDocuments(
         require(position, collection, "put_documents needs a \"collection\""), documents);
+  }
+
+  private Op updateDocuments() throws IOException {
+    var collection = new OptionalJsonField<String>();
+    var ids = new ArrayList<String>();
+    var metadata = new OptionalJsonField<Map<String, ?>>();
+    var remove = new ArrayList<String>();
+    var position = input.currentPosition();
+    input.object(
+        "update_documents",
+        List.of(
+            new Field("collection", () -> set(collection, input::string)),
+            new Field("ids", () -> input.list("ids", () -> ids.add(input.string()))),
+            new Field("set", () -> set(metadata, () -> DocumentParser.metadata("\"set\"", input.any()))),
+            new Field("unset", () -> input.list("unset", () -> remove.add(input.string())))));
+    return new Op.UpdateDocuments(
+        require(position, collection, "update_documents needs a \"collection\""),
+        ids,
+        metadata.get().orElse(Map.of()),
+        remove);
   }
 
   private Op deleteDocuments() throws IOException {

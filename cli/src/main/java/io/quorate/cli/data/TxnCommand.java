@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
           + " {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
       "  {\"put_documents\":{\"collection\",\"documents\"}} "
           + " {\"delete_documents\":{\"collection\",\"ids\"}}",
+      "  {\"update_documents\":{\"collection\",\"ids\",\"set\",\"unset\"}}",
       "If a comparison has a \"collection\", its key is a document ID.",
       "For binary keys and values, use \"key_base64\", \"value_base64\" and so on."
     },

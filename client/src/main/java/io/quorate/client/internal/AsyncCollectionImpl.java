@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.AsyncDocumentCollection;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
@@ -10,6 +11,7 @@ import io.quorate.client.Document;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
+import io.quorate.client.Op;
 import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.SearchOptions;
@@ -57,6 +59,11 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
     return with(callOptions.with(timeout));
   }
 
+  @Override
+  public AsyncDocumentCollection withServerEmbedding() {
+    return new AsyncCollectionImpl(context, calls.withServerEmbedding(), callOptions);
+  }
+
   private <T> CompletableFuture<T> run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
     return context.async(callOptions.timeout(), bytes, body);
   }
@@ -74,6 +81,11 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   @Override
   public CompletableFuture<Optional<CollectionInfo>> describe() {
     return run(0, scope -> calls.describe(callOptions, scope));
+  }
+
+  @Override
+  public CompletableFuture<CollectionInfo> alter(CollectionChanges changes) {
+    return run(0, scope -> calls.alter(callOptions, changes, scope));
   }
 
   @Override
@@ -107,6 +119,18 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   @Override
   public CompletableFuture<DocumentPage> query(DocumentQuery query) {
     return run(0, scope -> calls.query(callOptions, query, scope));
+  }
+
+  @Override
+  public CompletableFuture<Long> count(Filter filter) {
+    return run(0, scope -> calls.count(callOptions, filter, scope));
+  }
+
+  @Override
+  public CompletableFuture<SearchResult> searchSimilar(String query, String text, SearchOptions options) {
+    return run(
+        (long) query.length() + text.length(),
+        scope -> calls.searchSimilar(callOptions, query, text, options, scope));
   }
 
   @Override
@@ -155,9 +179,9 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   }
 
   @Override
-  public CompletableFuture<WriteDocumentsResult> updateMetadata(
-      String id, Map<String, ?> set, List<String> remove) {
-    return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));
+  public CompletableFuture<WriteDocumentsResult> updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove) {
+    var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
+    return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.AsyncDocumentCollection;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
@@ -11,6 +12,7 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
+import io.quorate.client.Op;
 import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.SearchOptions;
@@ -76,6 +78,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
         context, callOptions, WatchRequest.newBuilder().setCollection(calls.name()));
   }
 
+  @Override
+  public DocumentCollection withServerEmbedding() {
+    return new CollectionImpl(context, calls.withServerEmbedding(), callOptions);
+  }
+
   private <T> T run(long bytes, Function<CallScope, CompletableFuture<T>> body) {
     return context.block(callOptions.timeout(), bytes, body);
   }
@@ -93,6 +100,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   @Override
   public Optional<CollectionInfo> describe() {
     return run(0, scope -> calls.describe(callOptions, scope));
+  }
+
+  @Override
+  public CollectionInfo alter(CollectionChanges changes) {
+    return run(0, scope -> calls.alter(callOptions, changes, scope));
   }
 
   @Override
@@ -126,6 +138,18 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   @Override
   public DocumentPage query(DocumentQuery query) {
     return run(0, scope -> calls.query(callOptions, query, scope));
+  }
+
+  @Override
+  public long count(Filter filter) {
+    return run(0, scope -> calls.count(callOptions, filter, scope));
+  }
+
+  @Override
+  public SearchResult searchSimilar(String query, String text, SearchOptions options) {
+    return run(
+        (long) query.length() + text.length(),
+        scope -> calls.searchSimilar(callOptions, query, text, options, scope));
   }
 
   @Override
@@ -171,8 +195,9 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   }
 
   @Override
-  public WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
-    return run(0, scope -> calls.updateMetadata(callOptions, id, set, remove, scope));
+  public WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove) {
+    var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
+    return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.ConcernNotMetException;
@@ -11,7 +12,6 @@ import io.quorate.client.DocumentQuery;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.Filter;
-import io.quorate.client.NotFoundException;
 import io.quorate.client.OpResult;
 import io.quorate.client.Outcome;
 import io.quorate.client.Precondition;
@@ -19,11 +19,11 @@ import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DropCollection;
-import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
@@ -33,13 +33,12 @@ import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.UpdateDocuments;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -48,10 +47,19 @@ import java.util.function.Supplier;
  * event loop.
  *
  * @param name the name of the collection
+ * @param embed whether puts ask the server to compute missing vectors
  */
-record DocumentCalls(KvCalls kv, String name) {
+record DocumentCalls(KvCalls kv, String name, boolean embed) {
   private static final DeleteDocumentsResult NONE_DELETED =
       new DeleteDocumentsResult(0, Optional.empty());
+
+  DocumentCalls(KvCalls kv, String name) {
+    this(kv, name, false);
+  }
+
+  DocumentCalls withServerEmbedding() {
+    return new DocumentCalls(kv, name, true);
+  }
 
   static CompletableFuture<List<CollectionInfo>> list(
       KvCalls kv, CallOptions callOptions, CallScope scope) {
@@ -100,7 +108,8 @@ record DocumentCalls(KvCalls kv, String name) {
     var found = existing.options();
     if (found.dimension() == requested.dimension()
         && (found.dimension() == 0 || found.metric() == requested.metric())
-        && Set.copyOf(found.indexes()).equals(Set.copyOf(requested.indexes()))
+        && found.indexes().containsAll(requested.indexes())
+        && (requested.embedder().isEmpty() || requested.embedder().equals(found.embedder()))
         && Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
       return existing;
     }
@@ -120,6 +129,12 @@ record DocumentCalls(KvCalls kv, String name) {
             ClientContext.unwrap(failure) instanceof PreconditionFailedException
                 ? retry.get()
                 : CompletableFuture.failedFuture(failure));
+  }
+
+  CompletableFuture<CollectionInfo> alter(
+      CallOptions callOptions, CollectionChanges changes, CallScope scope) {
+    var alter = DocumentCodec.alter(name, changes);
+    return change(callOptions, Operation.newBuilder().setAlterCollection(alter), scope);
   }
 
   CompletableFuture<CollectionInfo> drop(CallOptions callOptions, CallScope scope) {
@@ -148,7 +163,7 @@ record DocumentCalls(KvCalls kv, String name) {
 
   CompletableFuture<WriteDocumentsResult> put(
       CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
-    var put = documents.toBuilder().setPrecondition(ProtoEncoder.precondition(precondition));
+    var put = documents.toBuilder().setEmbed(embed).setPrecondition(ProtoEncoder.precondition(precondition));
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
@@ -168,65 +183,31 @@ record DocumentCalls(KvCalls kv, String name) {
     return new Precondition(false, version, 0);
   }
 
-  CompletableFuture<WriteDocumentsResult> updateMetadata(
-      CallOptions callOptions,
-      String id,
-      Map<String, ?> set,
-      List<String> remove,
-      CallScope scope) {
-    var fields = io.quorate.client.Document.of(id, new float[0], set).metadata();
-    for (var field : remove) {
-      if (fields.containsKey(field)) {
-        throw new IllegalArgumentException("field \"" + field + "\" is both set and removed");
-      }
-    }
-    return updateMetadata(callOptions, id, DocumentCodec.fields(fields), Set.copyOf(remove), scope);
-  }
-
-  private CompletableFuture<WriteDocumentsResult> updateMetadata(
-      CallOptions callOptions, String id, Fields set, Set<String> remove, CallScope scope) {
-    return read(callOptions.with(Consistency.LINEARIZABLE), List.of(id), scope)
-        .thenCompose(
-            reply -> {
-              if (reply.getDocuments().getDocumentsCount() == 0) {
-                var message = "document " + id + " not found in collection " + name;
-                throw new NotFoundException(
-                    ErrorDetails.of(ErrorCode.NOT_FOUND, Outcome.NOT_APPLIED, message));
-              }
-              var stored = reply.getDocuments().getDocuments(0);
-              var put =
-                  PutDocuments.newBuilder()
-                      .setCollection(name)
-                      .addDocuments(merge(stored, set, remove));
-              var unchanged = new Precondition(false, stored.getVersion(), stored.getCreateIndex());
-              return retryConflict(
-                  put(callOptions, put.build(), unchanged, scope),
-                  () -> updateMetadata(callOptions, id, set, remove, scope));
-            });
-  }
-
-  private static Document merge(Document stored, Fields set, Set<String> remove) {
-    var fields = new TreeMap<String, Field>();
-    stored.getMetadata().getFieldsList().forEach(field -> fields.put(field.getName(), field));
-    set.getFieldsList().forEach(field -> fields.put(field.getName(), field));
-    fields.keySet().removeAll(remove);
-    return stored.toBuilder()
-        .setMetadata(Fields.newBuilder().addAllFields(fields.values()))
-        .build();
+  CompletableFuture<WriteDocumentsResult> update(
+      CallOptions callOptions, UpdateDocuments update, CallScope scope) {
+    return kv.write(callOptions, Operation.newBuilder().setUpdateDocuments(update).build(), scope)
+        .thenApply(
+            written ->
+                new WriteDocumentsResult(
+                    written.reply().getResult().getUpdateDocuments().getVersionsList(),
+                    written.info()));
   }
 
   CompletableFuture<DocumentPage> get(CallOptions callOptions, List<String> ids, CallScope scope) {
-    return read(callOptions, ids, scope).thenApply(DocumentCalls::page);
-  }
-
-  private CompletableFuture<ReadReply> read(
-      CallOptions callOptions, List<String> ids, CallScope scope) {
     var get =
         GetDocuments.newBuilder()
             .setCollection(name)
             .addAllIds(DocumentCodec.ids(ids))
             .setVectors(true);
-    return kv.read(callOptions, ReadRequest.newBuilder().setGetDocuments(get), scope);
+    return kv.read(callOptions, ReadRequest.newBuilder().setGetDocuments(get), scope)
+        .thenApply(DocumentCalls::page);
+  }
+
+  CompletableFuture<Long> count(CallOptions callOptions, Filter filter, CallScope scope) {
+    var count =
+        CountDocuments.newBuilder().setCollection(name).setFilter(DocumentCodec.fields(filter.json()));
+    return kv.read(callOptions, ReadRequest.newBuilder().setCountDocuments(count), scope)
+        .thenApply(ReadReply::getCount);
   }
 
   private static DocumentPage page(ReadReply reply) {
@@ -364,21 +345,34 @@ record DocumentCalls(KvCalls kv, String name) {
       String text,
       SearchOptions options,
       CallScope scope) {
-    var search =
-        SearchDocuments.newBuilder()
+    var search = SearchDocuments.newBuilder();
+    for (var number : vector) {
+      search.addVector(number);
+    }
+    return search(callOptions, search.setText(text), options, scope);
+  }
+
+  CompletableFuture<SearchResult> searchSimilar(
+      CallOptions callOptions, String query, String text, SearchOptions options, CallScope scope) {
+    if (query.isEmpty()) {
+      throw new IllegalArgumentException("the query must not be empty");
+    }
+    var search = SearchDocuments.newBuilder().setEmbedText(query).setText(text);
+    return search(callOptions, search, options, scope);
+  }
+
+  private CompletableFuture<SearchResult> search(
+      CallOptions callOptions, SearchDocuments.Builder search, SearchOptions options, CallScope scope) {
+    search
             .setCollection(name)
             .setK(options.k())
             .setFilter(DocumentCodec.fields(options.filter().json()))
             .setVectors(options.vectors())
             .setIdsOnly(options.idsOnly())
             .setExact(options.exact())
-            .setText(text)
             .addAllTextFields(options.textFields())
             .setMatchAllTerms(options.allTerms())
             .setTextWeight(options.textWeight());
-    for (var number : vector) {
-      search.addVector(number);
-    }
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
             reply ->

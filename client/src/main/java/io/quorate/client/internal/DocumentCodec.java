@@ -1,21 +1,27 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
+import io.quorate.client.EmbedderConfig;
+import io.quorate.client.Op;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.SearchResult;
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.Value;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,19 +31,42 @@ import org.jspecify.annotations.Nullable;
 final class DocumentCodec {
   /**
    * The maximum nesting depth of a filter. Protobuf cannot parse messages that are nested much more
-   * deeply. Metadata never reaches this limit, because {@link Document} flattens nested maps.
+   * deeply. Metadata never reaches this limit, because {@link Document} has a lower one.
    */
   private static final int MAX_DEPTH = 20;
 
   private DocumentCodec() {}
 
   static Collection collection(String name, CollectionOptions options) {
-    return Collection.newBuilder()
+    var collection = Collection.newBuilder();
+    options.embedder().map(DocumentCodec::embedder).ifPresent(collection::setEmbedder);
+    return collection
         .setName(name)
         .setDimension(options.dimension())
         .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(options.metric().name()))
         .addAllIndexes(options.indexes())
         .addAllTextFields(options.textFields())
+        .build();
+  }
+
+  static AlterCollection alter(String name, CollectionChanges changes) {
+    var alter =
+        AlterCollection.newBuilder()
+            .setName(name)
+            .addAllAddIndexes(changes.addIndexes())
+            .addAllDropIndexes(changes.dropIndexes());
+    changes.embedder().map(DocumentCodec::embedder).ifPresent(alter::setEmbedder);
+    if (changes.removeEmbedder()) {
+      alter.setEmbedder(io.quorate.proto.v1.EmbedderConfig.getDefaultInstance());
+    }
+    return alter.build();
+  }
+
+  private static io.quorate.proto.v1.EmbedderConfig embedder(EmbedderConfig embedder) {
+    return io.quorate.proto.v1.EmbedderConfig.newBuilder()
+        .setUrl(embedder.url())
+        .setModel(embedder.model())
+        .setField(embedder.field())
         .build();
   }
 
@@ -48,13 +77,18 @@ final class DocumentCodec {
           case EUCLIDEAN -> DistanceMetric.EUCLIDEAN;
           case COSINE, UNRECOGNIZED -> DistanceMetric.COSINE;
         };
+    var embedder = collection.getEmbedder();
     return new CollectionInfo(
         collection.getName(),
         new CollectionOptions(
             collection.getDimension(),
             metric,
             collection.getIndexesList(),
-            collection.getTextFieldsList()),
+            collection.getTextFieldsList(),
+            collection.hasEmbedder()
+                ? Optional.of(
+                    new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))
+                : Optional.empty()),
         collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
         collection.getCreateIndex(),
         collection.getDocuments(),
@@ -65,7 +99,8 @@ final class DocumentCodec {
                         index.getContent(),
                         index.getDocuments(),
                         Duration.ofMillis(index.getRemainingMs())))
-            .toList());
+            .toList(),
+        collection.getBuildingIndexesList());
   }
 
   static PutDocuments put(String collection, List<Document> documents) {
@@ -84,6 +119,16 @@ final class DocumentCodec {
       }
     }
     return put.build();
+  }
+
+  static UpdateDocuments update(Op.UpdateDocuments update) {
+    var message =
+        UpdateDocuments.newBuilder()
+            .setCollection(update.collection())
+            .addAllIds(ids(update.ids()))
+            .setSet(fields(update.set()));
+    update.remove().forEach(path -> message.addUnset(requireValidUnicode("a field name", path)));
+    return message.build();
   }
 
   /** Validates document IDs before they are sent to the server. */
@@ -157,11 +202,7 @@ final class DocumentCodec {
     for (var i = 0; i < vector.length; i++) {
       vector[i] = document.getVector(i);
     }
-    var metadata = new TreeMap<String, @Nullable Object>();
-    document
-        .getMetadata()
-        .getFieldsList()
-        .forEach(field -> metadata.put(field.getName(), value(field.getValue())));
+    var metadata = object(document.getMetadata());
     var stored =
         Document.stored(
                 document.getId(),
@@ -177,6 +218,12 @@ final class DocumentCodec {
     return document.getMetadataOmitted() ? stored.withMetadataOmitted() : stored;
   }
 
+  private static Map<String, @Nullable Object> object(Fields fields) {
+    var object = new TreeMap<String, @Nullable Object>();
+    fields.getFieldsList().forEach(field -> object.put(field.getName(), value(field.getValue())));
+    return object;
+  }
+
   private static @Nullable Object value(Value value) {
     return switch (value.getKindCase()) {
       case TEXT -> value.getText();
@@ -188,7 +235,8 @@ final class DocumentCodec {
         value.getList().getValuesList().forEach(element -> list.add(value(element)));
         yield list;
       }
-      case OBJECT, KIND_NOT_SET -> null;
+      case OBJECT -> object(value.getObject());
+      case KIND_NOT_SET -> null;
     };
   }
 

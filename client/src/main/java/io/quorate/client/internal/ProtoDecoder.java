@@ -141,8 +141,9 @@ final class ProtoDecoder {
       case DELETE_DOCUMENTS ->
           new OpResult.DeleteDocuments(
               result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
-      // TODO(49): implement UPDATE_DOCUMENTS.
-      case UPDATE_DOCUMENTS, SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+      case UPDATE_DOCUMENTS ->
+          new OpResult.UpdateDocuments(result.getUpdateDocuments().getVersionsList());
+      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
     };
   }
 

@@ -170,6 +170,8 @@ final class ProtoEncoder {
       message.setGet(Get.newBuilder().setKey(bytes(get.key())));
     } else if (op instanceof Op.PutDocuments put) {
       message.setPutDocuments(DocumentCodec.put(put.collection(), put.documents()));
+    } else if (op instanceof Op.UpdateDocuments update) {
+      message.setUpdateDocuments(DocumentCodec.update(update));
     } else if (op instanceof Op.DeleteDocuments delete) {
       message
           .getDeleteDocumentsBuilder()

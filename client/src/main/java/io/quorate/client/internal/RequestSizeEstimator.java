@@ -23,6 +23,9 @@ final class RequestSizeEstimator {
     if (op instanceof Op.PutDocuments put) {
       return DocumentCodec.put(put.collection(), put.documents()).getSerializedSize();
     }
+    if (op instanceof Op.UpdateDocuments update) {
+      return DocumentCodec.update(update).getSerializedSize();
+    }
     return op instanceof Op.Put put ? put.key().size() + put.value().size() : 64;
   }
 }

@@ -140,7 +140,7 @@ final class SessionTokenTracker {
       case PUT -> true;
       case DELETE -> result.getDelete().getDeleted();
       case DELETE_RANGE -> result.getDeleteRange().getDeleted() > 0;
-      case COLLECTION, PUT_DOCUMENTS -> true;
+      case COLLECTION, PUT_DOCUMENTS, UPDATE_DOCUMENTS -> true;
       case DELETE_DOCUMENTS -> result.getDeleteDocuments().getDeleted() > 0;
       case TRANSACTION ->
           result.getTransaction().getResultsList().stream()
