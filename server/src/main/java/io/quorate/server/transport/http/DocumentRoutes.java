@@ -22,6 +22,7 @@ import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.ExceptionCauses;
@@ -31,7 +32,6 @@ import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.Base64;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -419,21 +419,19 @@ final class DocumentRoutes {
   }
 
   private CompletableFuture<UpdateReply> update(UpdateRequest request, RequestContext context) {
-    Fields set = fields(request.metadata);
-    Set<String> remove = request.remove == null ? Set.of() : Set.copyOf(request.remove);
-    for (var field : set.getFieldsList()) {
-      if (remove.contains(field.getName())) {
-        throw HttpException.invalid(
-            "field \"%s\" is in both \"metadata\" and \"remove\"".formatted(field.getName()));
-      }
-    }
-    return writes
-        .updateMetadata(request.collection, request.id, set, remove, request.concern, context)
+    var update =
+        UpdateDocuments.newBuilder()
+            .setCollection(request.collection)
+            .addIds(request.id)
+            .setSet(fields(request.metadata))
+            .addAllUnset(request.remove == null ? List.of() : request.remove);
+    return requests
+        .write(Operation.newBuilder().setUpdateDocuments(update), request.concern, context)
         .thenApply(
             reply ->
                 new UpdateReply(
                     true,
-                    reply.getResult().getPutDocuments().getVersionsList().stream()
+                    reply.getResult().getUpdateDocuments().getVersionsList().stream()
                         .findFirst()
                         .orElse(0L),
                     List.copyOf(reply.getAcknowledgedByList())));
