@@ -57,8 +57,8 @@ public interface AsyncDocumentCollection {
   AsyncDocumentCollection withTimeout(Duration timeout);
 
   /**
-   * Returns a view whose writes compute missing vectors with the collection's embedder, as described
-   * for {@link DocumentCollection#withServerEmbedding}.
+   * Returns a view whose writes compute missing vectors with the collection's embedder, as
+   * described for {@link DocumentCollection#withServerEmbedding}.
    *
    * @return the new view
    */
@@ -291,8 +291,8 @@ public interface AsyncDocumentCollection {
   CompletableFuture<Long> count(Filter filter);
 
   /**
-   * Searches with a vector that the collection's embedder computes. This is the asynchronous form of
-   * {@link DocumentCollection#searchSimilar(String, String, SearchOptions)}.
+   * Searches with a vector that the collection's embedder computes. This is the asynchronous form
+   * of {@link DocumentCollection#searchSimilar(String, String, SearchOptions)}.
    *
    * @param query the text to embed; must not be empty
    * @param text the terms for the full-text search, or an empty string for a pure vector search

@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Specifies how to create a collection. Only the indexes and the embedder can be {@linkplain DocumentCollection#alter changed} later. Immutable.
+ * Specifies how to create a collection. Only the indexes and the embedder can be {@linkplain
+ * DocumentCollection#alter changed} later. Immutable.
  *
  * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
  * @param metric the distance metric for vector search
@@ -13,7 +14,11 @@ import java.util.Optional;
  * @param embedder the service with which the cluster computes vectors from text, if any
  */
 public record CollectionOptions(
-    int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields, Optional<EmbedderConfig> embedder) {
+    int dimension,
+    DistanceMetric metric,
+    List<String> indexes,
+    List<String> textFields,
+    Optional<EmbedderConfig> embedder) {
   /**
    * Creates options, copying the lists.
    *
@@ -87,9 +92,9 @@ public record CollectionOptions(
   }
 
   /**
-   * Returns a copy with an embedder, which {@link DocumentCollection#withServerEmbedding} and {@link
-   * DocumentCollection#searchSimilar(String, SearchOptions)} use. Creating such a collection needs
-   * the admin permission on the cluster.
+   * Returns a copy with an embedder, which {@link DocumentCollection#withServerEmbedding} and
+   * {@link DocumentCollection#searchSimilar(String, SearchOptions)} use. Creating such a collection
+   * needs the admin permission on the cluster.
    *
    * @param config the embedder, whose vectors must have the collection's dimension
    * @return the new options

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds an ID, metadata and an optional vector in a {@link DocumentCollection}. Immutable.
  *
- * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a List or Map
- * of these, nested up to 16 levels deep. Other types are converted, in documents and in {@link Filter filters} alike:
+ * <p>Metadata values are stored and returned as String, Long, Double, Boolean, null, or a List or
+ * Map of these, nested up to 16 levels deep. Other types are converted, in documents and in {@link
+ * Filter filters} alike:
  *
  * <ul>
  *   <li>Byte, Short, Integer and BigInteger become Long.

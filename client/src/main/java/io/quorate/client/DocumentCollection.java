@@ -68,9 +68,9 @@ public interface DocumentCollection {
 
   /**
    * Returns a view whose inserts, upserts and replacements compute missing vectors with the
-   * collection's {@linkplain CollectionOptions#embedder embedder}. The receiving node embeds the text
-   * in the embedder's field before the write is replicated. If that fails, the write throws {@link
-   * EmbedderFailedException} and changes nothing.
+   * collection's {@linkplain CollectionOptions#embedder embedder}. The receiving node embeds the
+   * text in the embedder's field before the write is replicated. If that fails, the write throws
+   * {@link EmbedderFailedException} and changes nothing.
    *
    * @return the new view
    */
@@ -95,8 +95,8 @@ public interface DocumentCollection {
    *
    * @param options the dimension, the metric, the indexes, the text fields and the embedder
    * @return the new or existing collection
-   * @throws PreconditionFailedException if the collection exists with a different dimension,
-   *     metric or set of text fields, or lacks a requested index or embedder
+   * @throws PreconditionFailedException if the collection exists with a different dimension, metric
+   *     or set of text fields, or lacks a requested index or embedder
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */
@@ -114,8 +114,8 @@ public interface DocumentCollection {
    * Changes the indexes or the embedder of the collection atomically.
    *
    * <p>Returns without waiting for added indexes, which are built in the background and listed in
-   * {@link CollectionInfo#buildingIndexes} until then. Reads and writes continue, and filters return
-   * the same results with and without an index.
+   * {@link CollectionInfo#buildingIndexes} until then. Reads and writes continue, and filters
+   * return the same results with and without an index.
    *
    * @param changes at least one change; a collection may have at most 16 indexes
    * @return the altered collection
@@ -295,8 +295,8 @@ public interface DocumentCollection {
    * Concurrent updates of different fields do not overwrite each other.
    *
    * <p>A dotted path such as {@code author.name} changes one field of a nested map, and creates
-   * missing parents. A map as a value replaces the entire field. At most 1,000 paths are allowed, and
-   * none may contain another.
+   * missing parents. A map as a value replaces the entire field. At most 1,000 paths are allowed,
+   * and none may contain another.
    *
    * @param ids at most 1,000 distinct document IDs
    * @param set the fields to add or overwrite; a null value is stored as null

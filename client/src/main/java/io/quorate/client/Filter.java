@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A field may be a dotted path such as {@code author.name}, which continues through every object
- * in a list. A list field matches if any of its elements matches. A missing field is not equal to any
- * value, not even null. Numbers are compared numerically, regardless of their type. Values of
+ * in a list. A list field matches if any of its elements matches. A missing field is not equal to
+ * any value, not even null. Numbers are compared numerically, regardless of their type. Values of
  * different kinds, such as a string and a number, are never equal, less or greater.
  *
  * <p>Values are converted as described for {@link Document}; an unsupported value causes an {@link

@@ -107,16 +107,17 @@ public sealed interface Op {
   }
 
   /**
-   * Changes metadata fields of existing documents, as {@link DocumentCollection#updateMetadata(List,
-   * Map, List)} does. If a document does not exist, the transaction fails and changes nothing.
+   * Changes metadata fields of existing documents, as {@link
+   * DocumentCollection#updateMetadata(List, Map, List)} does. If a document does not exist, the
+   * transaction fails and changes nothing.
    *
    * @param collection the name of the collection
    * @param ids the distinct IDs of the documents; a transaction may contain at most 1,000
    * @param set the values to set, by field name or dotted path
    * @param remove the field names or dotted paths to remove
    */
-  record UpdateDocuments(String collection, List<String> ids, Map<String, ?> set, List<String> remove)
-      implements Op {
+  record UpdateDocuments(
+      String collection, List<String> ids, Map<String, ?> set, List<String> remove) implements Op {
     /**
      * Creates the operation, copying its arguments.
      *

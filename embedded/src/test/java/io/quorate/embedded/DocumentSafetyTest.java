@@ -173,12 +173,15 @@ class DocumentSafetyTest {
       deepest = Map.of("a", deepest);
     }
     var metadata = Map.of("a", deepest);
-    client.kv().transaction(Transaction.when().then(Op.updateMetadata(documents.name(), "a", metadata)));
+    client
+        .kv()
+        .transaction(Transaction.when().then(Op.updateMetadata(documents.name(), "a", metadata)));
     assertEquals(deepest, documents.search(VECTOR, 1).hits().getFirst().document().get("a"));
     assertEquals(1, documents.count(Filter.eq("a" + ".a".repeat(16), 1)));
     assertThrows(IllegalArgumentException.class, () -> stored().with("b", metadata));
     assertThrows(
-        InvalidArgumentException.class, () -> documents.updateMetadata("a", Map.of("b.c", metadata.get("a"))));
+        InvalidArgumentException.class,
+        () -> documents.updateMetadata("a", Map.of("b.c", metadata.get("a"))));
     for (var depth : new int[] {17, 40, 2_000}) {
       var json = "{'a':".repeat(depth + 1) + "1" + "}".repeat(depth + 1);
       assertContains("nest", post(400, "put", "'documents':[{'id':'b','metadata':" + json + "}]"));

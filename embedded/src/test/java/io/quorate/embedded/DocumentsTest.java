@@ -65,8 +65,14 @@ class DocumentsTest {
   @Test
   void nestedFieldsAreFilteredSortedSearchedAndUpdated() {
     var books = client.collection("books");
-    books.create(CollectionOptions.documents().withIndexes("author.born").withTextFields("parts.title"));
-    var first = Map.of("author", Map.of("name", "Ada", "born", 1815L), "parts", List.of(Map.of("title", "Notes"), Map.of("title", "Engines")));
+    books.create(
+        CollectionOptions.documents().withIndexes("author.born").withTextFields("parts.title"));
+    var first =
+        Map.of(
+            "author",
+            Map.of("name", "Ada", "born", 1815L),
+            "parts",
+            List.of(Map.of("title", "Notes"), Map.of("title", "Engines")));
     books.insert("a", new float[0], first);
     books.insert("b", new float[0], Map.of("author", Map.of("name", "Charles", "born", 1791)));
     assertEquals(first, books.get("a").orElseThrow().metadata());
@@ -81,7 +87,8 @@ class DocumentsTest {
         List.of(new OpResult.UpdateDocuments(List.of(2L))),
         client.kv().transaction(Transaction.when().then(update)).results());
     assertEquals(2, books.search("engines", 5).hits().size());
-    var both = books.updateMetadata(List.of("a", "b"), Map.of("author.born", 1900), List.of("parts"));
+    var both =
+        books.updateMetadata(List.of("a", "b"), Map.of("author.born", 1900), List.of("parts"));
     assertEquals(List.of(2L, 3L), both.versions());
     assertEquals(2, books.count(Filter.eq("author.born", 1900).and(Filter.exists("author.name"))));
     assertEquals(1, books.deleteWhere(Filter.contains("author.name", "harl")).deleted());

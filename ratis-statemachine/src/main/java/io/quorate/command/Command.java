@@ -82,8 +82,8 @@ public sealed interface Command {
   }
 
   /**
-   * Continues to build an added index or to delete a dropped one. It processes at most {@code limit}
-   * documents or index records.
+   * Continues to build an added index or to delete a dropped one. It processes at most {@code
+   * limit} documents or index records.
    */
   record MaintainIndexes(int limit) implements Command {
     @Override

@@ -99,7 +99,11 @@ public sealed interface DocumentOperation extends Command.Operation {
           return Entry.DOCUMENT_UPDATES;
         }
       }
-      return Math.max(precondition.minEntryVersion(), documents.isEmpty() || repeatedId(documents) != null ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
+      return Math.max(
+          precondition.minEntryVersion(),
+          documents.isEmpty() || repeatedId(documents) != null
+              ? Entry.FLEXIBLE_BATCHES
+              : Entry.DOCUMENTS);
     }
 
     private static @Nullable String repeatedId(List<Document> documents) {
@@ -164,7 +168,8 @@ public sealed interface DocumentOperation extends Command.Operation {
       if (Filter.of(filter).substringSearches() > 0) {
         return Entry.DOCUMENT_UPDATES;
       }
-      return Math.max(precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
+      return Math.max(
+          precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
     }
 
     @Override

@@ -100,7 +100,8 @@ final class DocumentValidator {
     if (collection.getEmbedder().getSerializedSize() > 0) {
       if (collection.getDimension() == 0) {
         throw new InvalidCommandException(
-            "a collection with an embedder needs a vector dimension, which must be that of the model");
+            "a collection with an embedder needs a vector dimension, which must be that of the"
+                + " model");
       }
       normalized.setEmbedder(normalize(collection.getEmbedder()));
     }

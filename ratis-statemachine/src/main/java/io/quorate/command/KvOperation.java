@@ -33,7 +33,13 @@ public sealed interface KvOperation extends Command.Operation {
 
   /** An operation that may appear in a branch of a transaction. */
   sealed interface Step
-      permits Put, Delete, DeleteRange, Get, DocumentOperation.Put, DocumentOperation.Delete, DocumentOperation.Update {
+      permits Put,
+          Delete,
+          DeleteRange,
+          Get,
+          DocumentOperation.Put,
+          DocumentOperation.Delete,
+          DocumentOperation.Update {
     /**
      * Returns the size in bytes of the keys, IDs and data in this step, which counts toward the
      * transaction size limit.

@@ -44,8 +44,8 @@ public sealed interface Result {
       implements Result {}
 
   /**
-   * The result of creating, altering or dropping a collection, including the collection's create index and
-   * document count.
+   * The result of creating, altering or dropping a collection, including the collection's create
+   * index and document count.
    */
   record CollectionDone(Collection collection) implements Result {}
 

@@ -21,8 +21,8 @@ public final class SortedMetadata {
   }
 
   /**
-   * Returns the values at a dotted path, sorted and without duplicates, or null if the path does not
-   * exist.
+   * Returns the values at a dotted path, sorted and without duplicates, or null if the path does
+   * not exist.
    */
   @Nullable List<Value> values(String path) {
     List<Value> found = lists.get(path);

@@ -132,8 +132,8 @@ record DocumentRecord(
   }
 
   /**
-   * Decodes only the named top-level fields. The others are skipped, so the cost does
-   * not depend on how many values they have.
+   * Decodes only the named top-level fields. The others are skipped, so the cost does not depend on
+   * how many values they have.
    */
   Fields fields(Set<String> names, WorkBudget budget) {
     var selected = Fields.newBuilder();

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * document gets a single overflow key instead, and is a candidate for every lookup.
  */
 /**
- * The secondary indexes on the metadata fields of one collection. Updates them for writes,
- * and finds candidate documents for filters.
+ * The secondary indexes on the metadata fields of one collection. Updates them for writes, and
+ * finds candidate documents for filters.
  */
 final class FieldIndex {
   /** The maximum number of bytes of a string value that are included in an index key. */
@@ -63,8 +63,7 @@ final class FieldIndex {
       return;
     }
     var before =
-        new MetadataPaths(
-            old == null ? Fields.getDefaultInstance() : old.fields(indexed, batch));
+        new MetadataPaths(old == null ? Fields.getDefaultInstance() : old.fields(indexed, batch));
     var after = new MetadataPaths(metadata);
     Bytes value = Bytes.utf8(id);
     for (int field = 0; field < collection.options().getIndexesCount(); field++) {

@@ -214,7 +214,8 @@ public final class IndexMaintenance {
     /** Returns whether the chunk has room for a scanned record. The first one always fits. */
     boolean accepts(Bytes key) {
       // Each record counts twice, because a put also reads the record that it may replace.
-      if (scanned > 0 && (scanned >= limit || budget.isExhaustedAfter(2L * records.size(), bytes))) {
+      if (scanned > 0
+          && (scanned >= limit || budget.isExhaustedAfter(2L * records.size(), bytes))) {
         next = key;
         return false;
       }

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remaining work on one index position of a collection. If the position has an index, that index
- * is being built; otherwise the records of a dropped index are being deleted. The stored value is
- * {@code nameLength:1 name next}.
+ * The remaining work on one index position of a collection. If the position has an index, that
+ * index is being built; otherwise the records of a dropped index are being deleted. The stored
+ * value is {@code nameLength:1 name next}.
  *
  * @param collection the collection number
  * @param name the collection name

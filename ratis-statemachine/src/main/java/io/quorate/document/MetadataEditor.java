@@ -23,8 +23,8 @@ final class MetadataEditor {
   }
 
   /**
-   * Sets a path and creates its missing parents. If a field is named like the entire path, that field
-   * is set instead. Returns false if a parent is not an object.
+   * Sets a path and creates its missing parents. If a field is named like the entire path, that
+   * field is set instead. Returns false if a parent is not an object.
    */
   boolean set(String path, Value value) {
     String root = MetadataPaths.root(path);

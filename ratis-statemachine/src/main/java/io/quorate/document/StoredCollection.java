@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * A collection's options, and the number that prefixes the keys of its records. A collection that
  * is dropped and recreated under the same name gets a new number, so it never sees the old records.
  *
- * <p>The keys of an index contain its position in {@code options.indexes}. A dropped index therefore
- * leaves an empty name in that list, which clients do not see.
+ * <p>The keys of an index contain its position in {@code options.indexes}. A dropped index
+ * therefore leaves an empty name in that list, which clients do not see.
  */
 record StoredCollection(long number, Collection options) {
   static @Nullable StoredCollection find(StateReader state, String name) {

@@ -76,7 +76,11 @@ class CodecTest {
           new DocumentOperation.Put("docs", List.of(DOCUMENT), Precondition.ABSENT),
           DELETE,
           new DocumentOperation.Update(
-              "docs", List.of("id"), DOCUMENT.getMetadata(), List.of("x.y"), Precondition.version(2)),
+              "docs",
+              List.of("id"),
+              DOCUMENT.getMetadata(),
+              List.of("x.y"),
+              Precondition.version(2)),
           new DocumentOperation.AlterCollection("docs", List.of("a"), List.of("b"), null),
           new DocumentOperation.AlterCollection(
               "docs", List.of(), List.of(), EmbedderConfig.getDefaultInstance()),

@@ -38,7 +38,8 @@ class DocumentUpdateTest extends EngineFixture {
   }
 
   private static DocumentOperation.Update update(Map<String, ?> set, String... unset) {
-    return new DocumentOperation.Update("c", List.of("d"), fields(set), List.of(unset), Precondition.NONE);
+    return new DocumentOperation.Update(
+        "c", List.of("d"), fields(set), List.of(unset), Precondition.NONE);
   }
 
   private Document stored() {
@@ -53,9 +54,12 @@ class DocumentUpdateTest extends EngineFixture {
     create(Map.of("a", Map.of("n", 1, "old", 1), "flat.name", 1, "kept", 1));
     assertEquals(
         new Result.DocumentsUpdated(List.of(2L)),
-        driver.run(update(Map.of("a.n", 2, "b.c.d", 3, "flat.name", 4), "a.old", "kept.x", "no.x")));
+        driver.run(
+            update(Map.of("a.n", 2, "b.c.d", 3, "flat.name", 4), "a.old", "kept.x", "no.x")));
     assertEquals(
-        fields(Map.of("a", Map.of("n", 2), "b", Map.of("c", Map.of("d", 3)), "flat.name", 4, "kept", 1)),
+        fields(
+            Map.of(
+                "a", Map.of("n", 2), "b", Map.of("c", Map.of("d", 3)), "flat.name", 4, "kept", 1)),
         stored().getMetadata());
     assertEquals(List.of(2f), stored().getVectorList());
     assertTrue(stored().getRevision() > stored().getCreateRevision());
@@ -66,8 +70,10 @@ class DocumentUpdateTest extends EngineFixture {
     create(Map.of("list", List.of(Map.of("n", 1))));
     Document before = stored();
     var set = fields(Map.of("n", 1));
-    var missing = new DocumentOperation.Update("c", List.of("d", "x"), set, List.of(), Precondition.NONE);
-    var stale = new DocumentOperation.Update("c", List.of("d"), set, List.of(), Precondition.version(2));
+    var missing =
+        new DocumentOperation.Update("c", List.of("d", "x"), set, List.of(), Precondition.NONE);
+    var stale =
+        new DocumentOperation.Update("c", List.of("d"), set, List.of(), Precondition.version(2));
     var transaction =
         new KvOperation.Transaction(List.of(), List.of(update(Map.of("m", 1)), missing), List.of());
     assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(missing)));
@@ -81,7 +87,8 @@ class DocumentUpdateTest extends EngineFixture {
   void documentCannotGrowPastItsLimits() {
     create(Map.of("x", "x".repeat(Limits.VALUE_BYTES - 1000)));
     int length = 1000;
-    while (Driver.reasonIs(driver.run(update(Map.of("y", "y".repeat(length)))), Result.Reason.TOO_LARGE)) {
+    while (Driver.reasonIs(
+        driver.run(update(Map.of("y", "y".repeat(length)))), Result.Reason.TOO_LARGE)) {
       length--;
     }
     // The largest result of an update is exactly the largest document that a put accepts.
@@ -102,10 +109,14 @@ class DocumentUpdateTest extends EngineFixture {
     var documents = ids.stream().map(id -> Document.newBuilder().setId(id).build()).toList();
     driver.run(new DocumentOperation.Put("c", documents, Precondition.NONE));
     var large = fields(Map.of("x", "x".repeat(100_000)));
-    Result result = driver.run(new DocumentOperation.Update("c", ids, large, List.of(), Precondition.NONE));
+    Result result =
+        driver.run(new DocumentOperation.Update("c", ids, large, List.of(), Precondition.NONE));
     assertTrue(((Result.Rejected) result).message().contains("work limit"), result::toString);
     var small = fields(Map.of("a.n", 1));
-    assertFalse(driver.run(new DocumentOperation.Update("c", ids, small, List.of(), Precondition.NONE)).isRejection());
+    assertFalse(
+        driver
+            .run(new DocumentOperation.Update("c", ids, small, List.of(), Precondition.NONE))
+            .isRejection());
   }
 
   @Test

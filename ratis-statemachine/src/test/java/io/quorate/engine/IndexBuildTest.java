@@ -103,20 +103,33 @@ class IndexBuildTest extends EngineFixture {
           new DocumentOperation.Delete(
               collection, List.of(id), Precondition.NONE, fields(Map.of("a.n", Map.of("$ne", 1))));
       case 1, 2, 3 -> {
-        Map<String, ?> set = random.nextBoolean() ? Map.of("a.n", scalar(random)) : Map.of("items", items);
+        Map<String, ?> set =
+            random.nextBoolean() ? Map.of("a.n", scalar(random)) : Map.of("items", items);
         List<String> unset = List.of(random.nextBoolean() ? "n" : "a.t");
-        var update = new DocumentOperation.Update(collection, List.of(id), fields(set), unset, Precondition.NONE);
+        var update =
+            new DocumentOperation.Update(
+                collection, List.of(id), fields(set), unset, Precondition.NONE);
         // The second update fails if its document is missing, which rolls back the first one.
         var other =
             new DocumentOperation.Update(
-                collection, List.of("d" + random.nextInt(60)), fields(Map.of("n", 1)), List.of(), Precondition.NONE);
+                collection,
+                List.of("d" + random.nextInt(60)),
+                fields(Map.of("n", 1)),
+                List.of(),
+                Precondition.NONE);
         yield new KvOperation.Transaction(List.of(), List.of(update, other), List.of());
       }
       default ->
           put(
               collection,
               id,
-              Map.of("n", scalar(random), "a", Map.of("n", scalar(random), "t", scalar(random)), "items", items));
+              Map.of(
+                  "n",
+                  scalar(random),
+                  "a",
+                  Map.of("n", scalar(random), "t", scalar(random)),
+                  "items",
+                  items));
     };
   }
 
@@ -148,7 +161,8 @@ class IndexBuildTest extends EngineFixture {
     finishTasks();
     assertEquals(1, indexRecords());
     var update =
-        new DocumentOperation.Update("c", List.of("large"), fields(Map.of("x", 1)), List.of(), Precondition.NONE);
+        new DocumentOperation.Update(
+            "c", List.of("large"), fields(Map.of("x", 1)), List.of(), Precondition.NONE);
     assertFalse(driver.run(update).isRejection());
     assertEquals(List.of("large"), query("c", fields(Map.of("n", 999))));
     assertEquals(List.of(), query("c", fields(Map.of("n", 1000))));
@@ -178,7 +192,8 @@ class IndexBuildTest extends EngineFixture {
     driver.run(alter(IntStream.range(0, 16).mapToObj(i -> "f" + i).toList(), List.of()));
     finishTasks();
     assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(alter(List.of("n"), List.of()))));
-    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(alter(List.of(), List.of("f0", "n")))));
+    assertEquals(
+        Result.Reason.NOT_FOUND, Driver.reason(driver.run(alter(List.of(), List.of("f0", "n")))));
     assertFalse(driver.engine.hasIndexTasks());
     assertFalse(driver.run(alter(List.of("n"), List.of("f0"))).isRejection());
   }
@@ -189,7 +204,8 @@ class IndexBuildTest extends EngineFixture {
   }
 
   private void create(String name) {
-    driver.run(new DocumentOperation.CreateCollection(Collection.newBuilder().setName(name).build()));
+    driver.run(
+        new DocumentOperation.CreateCollection(Collection.newBuilder().setName(name).build()));
   }
 
   private static Command put(String collection, String id, Map<String, ?> metadata) {
@@ -217,13 +233,16 @@ class IndexBuildTest extends EngineFixture {
   private List<String> query(String collection, Fields filter) {
     var query = QueryDocuments.newBuilder().setCollection(collection).setFilter(filter).build();
     try (StateView view = driver.engine.view()) {
-      return view.documents(query, () -> {}).getDocumentsList().stream().map(Document::getId).toList();
+      return view.documents(query, () -> {}).getDocumentsList().stream()
+          .map(Document::getId)
+          .toList();
     }
   }
 
   private long count(Fields filter) {
     try (StateView view = driver.engine.view()) {
-      return view.count(CountDocuments.newBuilder().setCollection("c").setFilter(filter).build(), () -> {});
+      return view.count(
+          CountDocuments.newBuilder().setCollection("c").setFilter(filter).build(), () -> {});
     }
   }
 

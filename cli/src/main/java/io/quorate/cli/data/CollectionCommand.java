@@ -258,9 +258,7 @@ public final class CollectionCommand extends CommandGroup {
                             options.dimension(),
                             options.dimension() == 1 ? "" : "s",
                             metric(collection)),
-                options.indexes().isEmpty()
-                    ? ""
-                    : ", indexes on " + indexes(collection),
+                options.indexes().isEmpty() ? "" : ", indexes on " + indexes(collection),
                 options.textFields().isEmpty()
                     ? ""
                     : ", text in %s (text analyzer version %d)"

@@ -232,7 +232,10 @@ public final class DocCommand extends CommandGroup {
     @Parameters(index = "1", paramLabel = "ID", description = "Document ID.")
     private String id = "";
 
-    @Option(names = "--metadata", paramLabel = "JSON", description = "Fields to add or overwrite. A dotted name sets a nested field.")
+    @Option(
+        names = "--metadata",
+        paramLabel = "JSON",
+        description = "Fields to add or overwrite. A dotted name sets a nested field.")
     private String metadata = "{}";
 
     @Option(
@@ -498,7 +501,10 @@ public final class DocCommand extends CommandGroup {
               allWords || operator == Operator.AND,
               textWeight,
               idsOnly);
-      var found = serverText != null ? target.searchSimilar(serverText.text(), text, options) : target.search(numbers == null ? new float[0] : numbers, text, options);
+      var found =
+          serverText != null
+              ? target.searchSimilar(serverText.text(), text, options)
+              : target.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
         output()
             .document(

@@ -14,8 +14,8 @@ final class EmbedderOptions {
       names = "--embedder",
       paramLabel = "URL",
       description =
-          "Endpoint compatible with OpenAI's /v1/embeddings, which the nodes call to compute vectors"
-              + " from text. Needs the admin permission on the cluster.")
+          "Endpoint compatible with OpenAI's /v1/embeddings, which the nodes call to compute"
+              + " vectors from text. Needs the admin permission on the cluster.")
   private @Nullable String url;
 
   @Option(names = "--model", paramLabel = "NAME", description = "Model to request from --embedder.")
@@ -31,7 +31,9 @@ final class EmbedderOptions {
     if (url != null) {
       return Optional.of(
           new EmbedderConfig(
-              url, Objects.requireNonNullElse(model, ""), Objects.requireNonNullElse(field, "text")));
+              url,
+              Objects.requireNonNullElse(model, ""),
+              Objects.requireNonNullElse(field, "text")));
     }
     if (model != null || field != null) {
       throw CommandFailure.of(ExitCode.USAGE, "USAGE", "--model and --embed-field need --embedder");

@@ -157,7 +157,8 @@ final class TransactionJsonParser {
         List.of(
             new Field("collection", () -> set(collection, input::string)),
             new Field("ids", () -> input.list("ids", () -> ids.add(input.string()))),
-            new Field("set", () -> set(metadata, () -> DocumentParser.metadata("\"set\"", input.any()))),
+            new Field(
+                "set", () -> set(metadata, () -> DocumentParser.metadata("\"set\"", input.any()))),
             new Field("unset", () -> input.list("unset", () -> remove.add(input.string())))));
     return new Op.UpdateDocuments(
         require(position, collection, "update_documents needs a \"collection\""),

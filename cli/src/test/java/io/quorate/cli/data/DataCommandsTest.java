@@ -254,25 +254,32 @@ class DataCommandsTest {
   @Test
   void nestedDocumentsAreUpdatedCountedAndIndexed() {
     runOk("collection", "create", "c", "--dimension", "2", "--embedder", "http://localhost:1/v1");
-    runOk("doc", "insert", "c", "a", "--vector", "[1,0]", "--metadata", "{\"by\":{\"name\":\"A\"}}");
+    runOk(
+        "doc", "insert", "c", "a", "--vector", "[1,0]", "--metadata", "{\"by\":{\"name\":\"A\"}}");
     runOk("doc", "update", "c", "a", "--metadata", "{\"by.age\":3}");
     var update =
         """
         {"then":[{"update_documents":{"collection":"c","ids":["a"],"set":{"n":1},"unset":["by.name"]}}]}
         """;
-    assertEquals(ExitCode.OK, cluster.run(update.getBytes(StandardCharsets.UTF_8), "txn", "-").code());
     assertEquals(
-        "{\"by\":{\"age\":3},\"n\":1}", Json.text(json(runOk("doc", "get", "c", "a")).get("metadata")));
+        ExitCode.OK, cluster.run(update.getBytes(StandardCharsets.UTF_8), "txn", "-").code());
+    assertEquals(
+        "{\"by\":{\"age\":3},\"n\":1}",
+        Json.text(json(runOk("doc", "get", "c", "a")).get("metadata")));
     var described = runOk("collection", "describe", "c").out();
     assertTrue(described.contains("embedder: http://localhost:1/v1"), described);
-    var altered = runOk("collection", "alter", "c", "--add-index", "by.age", "--remove-embedder", "--wait");
-    assertTrue(altered.out().lines().findFirst().orElseThrow().endsWith("indexes on by.age"), altered::toString);
+    var altered =
+        runOk("collection", "alter", "c", "--add-index", "by.age", "--remove-embedder", "--wait");
+    assertTrue(
+        altered.out().lines().findFirst().orElseThrow().endsWith("indexes on by.age"),
+        altered::toString);
     assertFalse(altered.out().contains("embedder"), altered::toString);
     assertEquals("1", runOk("doc", "count", "c", "--filter", "{\"by.age\":3}").out().strip());
     assertEquals(ExitCode.USAGE, cluster.run("collection", "alter", "c").code());
     for (var depth : new int[] {18, 2_000}) {
       var deep = "{\"a\":".repeat(depth) + "1" + "}".repeat(depth);
-      assertEquals(ExitCode.USAGE, cluster.run("doc", "insert", "c", "b", "--metadata", deep).code());
+      assertEquals(
+          ExitCode.USAGE, cluster.run("doc", "insert", "c", "b", "--metadata", deep).code());
     }
   }
 

@@ -127,7 +127,8 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   }
 
   @Override
-  public CompletableFuture<SearchResult> searchSimilar(String query, String text, SearchOptions options) {
+  public CompletableFuture<SearchResult> searchSimilar(
+      String query, String text, SearchOptions options) {
     return run(
         (long) query.length() + text.length(),
         scope -> calls.searchSimilar(callOptions, query, text, options, scope));
@@ -179,7 +180,8 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   }
 
   @Override
-  public CompletableFuture<WriteDocumentsResult> updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove) {
+  public CompletableFuture<WriteDocumentsResult> updateMetadata(
+      List<String> ids, Map<String, ?> set, List<String> remove) {
     var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }

@@ -195,7 +195,8 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   }
 
   @Override
-  public WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove) {
+  public WriteDocumentsResult updateMetadata(
+      List<String> ids, Map<String, ?> set, List<String> remove) {
     var update = DocumentCodec.update(new Op.UpdateDocuments(calls.name(), ids, set, remove));
     return run(update.getSerializedSize(), scope -> calls.update(callOptions, update, scope));
   }

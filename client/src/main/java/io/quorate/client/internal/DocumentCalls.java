@@ -163,7 +163,10 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<WriteDocumentsResult> put(
       CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
-    var put = documents.toBuilder().setEmbed(embed).setPrecondition(ProtoEncoder.precondition(precondition));
+    var put =
+        documents.toBuilder()
+            .setEmbed(embed)
+            .setPrecondition(ProtoEncoder.precondition(precondition));
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
@@ -205,7 +208,9 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<Long> count(CallOptions callOptions, Filter filter, CallScope scope) {
     var count =
-        CountDocuments.newBuilder().setCollection(name).setFilter(DocumentCodec.fields(filter.json()));
+        CountDocuments.newBuilder()
+            .setCollection(name)
+            .setFilter(DocumentCodec.fields(filter.json()));
     return kv.read(callOptions, ReadRequest.newBuilder().setCountDocuments(count), scope)
         .thenApply(ReadReply::getCount);
   }
@@ -362,17 +367,20 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   }
 
   private CompletableFuture<SearchResult> search(
-      CallOptions callOptions, SearchDocuments.Builder search, SearchOptions options, CallScope scope) {
+      CallOptions callOptions,
+      SearchDocuments.Builder search,
+      SearchOptions options,
+      CallScope scope) {
     search
-            .setCollection(name)
-            .setK(options.k())
-            .setFilter(DocumentCodec.fields(options.filter().json()))
-            .setVectors(options.vectors())
-            .setIdsOnly(options.idsOnly())
-            .setExact(options.exact())
-            .addAllTextFields(options.textFields())
-            .setMatchAllTerms(options.allTerms())
-            .setTextWeight(options.textWeight());
+        .setCollection(name)
+        .setK(options.k())
+        .setFilter(DocumentCodec.fields(options.filter().json()))
+        .setVectors(options.vectors())
+        .setIdsOnly(options.idsOnly())
+        .setExact(options.exact())
+        .addAllTextFields(options.textFields())
+        .setMatchAllTerms(options.allTerms())
+        .setTextWeight(options.textWeight());
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
             reply ->

@@ -18,8 +18,8 @@ public final class DocumentJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   /**
-   * A nesting depth that no valid metadata or filter reaches, but that protobuf can still parse when
-   * a request is forwarded. The exact limits are checked later.
+   * A nesting depth that no valid metadata or filter reaches, but that protobuf can still parse
+   * when a request is forwarded. The exact limits are checked later.
    */
   private static final int MAX_DEPTH = 24;
 
@@ -64,7 +64,8 @@ public final class DocumentJson {
    * Converts metadata or a filter from JSON.
    *
    * @param json a JSON object
-   * @throws RequestException if a number fits neither a 64-bit integer nor a double, or if the JSON is nested too deeply
+   * @throws RequestException if a number fits neither a 64-bit integer nor a double, or if the JSON
+   *     is nested too deeply
    */
   public static Fields fields(JsonNode json) {
     return fields(json, 0);
@@ -76,7 +77,9 @@ public final class DocumentJson {
         .forEach(
             field ->
                 fields.addFields(
-                    Field.newBuilder().setName(field.getKey()).setValue(value(field.getValue(), depth))));
+                    Field.newBuilder()
+                        .setName(field.getKey())
+                        .setValue(value(field.getValue(), depth))));
     return fields.build();
   }
 

@@ -70,22 +70,32 @@ public interface WriteApi {
    * Returns the total number of values in the document metadata and the filters of an operation.
    */
   static int metadataValues(Operation operation) {
-    int values = metadataValues(operation.getPutDocuments(), operation.getDeleteDocuments(), operation.getUpdateDocuments());
+    int values =
+        metadataValues(
+            operation.getPutDocuments(),
+            operation.getDeleteDocuments(),
+            operation.getUpdateDocuments());
     if (operation.hasTransaction()) {
       for (var branch :
           List.of(
               operation.getTransaction().getThenList(),
               operation.getTransaction().getOtherwiseList())) {
         for (TransactionOperation step : branch) {
-          values += metadataValues(step.getPutDocuments(), step.getDeleteDocuments(), step.getUpdateDocuments());
+          values +=
+              metadataValues(
+                  step.getPutDocuments(), step.getDeleteDocuments(), step.getUpdateDocuments());
         }
       }
     }
     return values;
   }
 
-  private static int metadataValues(PutDocuments put, DeleteDocuments delete, UpdateDocuments update) {
-    int values = MetadataValueOrder.count(delete.getFilter()) + MetadataValueOrder.count(update.getSet()) + update.getUnsetCount();
+  private static int metadataValues(
+      PutDocuments put, DeleteDocuments delete, UpdateDocuments update) {
+    int values =
+        MetadataValueOrder.count(delete.getFilter())
+            + MetadataValueOrder.count(update.getSet())
+            + update.getUnsetCount();
     for (Document document : put.getDocumentsList()) {
       values += MetadataValueOrder.count(document.getMetadata());
     }

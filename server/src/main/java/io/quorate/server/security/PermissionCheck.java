@@ -104,7 +104,14 @@ record PermissionCheck(Identity caller) {
 
   private boolean compare(Compare compare) {
     return switch (compare.getTargetCase()) {
-      case VERSION, CREATE_INDEX, MODIFY_INDEX, VALUE, EXISTS, LEASE_ID, REVISION, CREATE_REVISION ->
+      case VERSION,
+          CREATE_INDEX,
+          MODIFY_INDEX,
+          VALUE,
+          EXISTS,
+          LEASE_ID,
+          REVISION,
+          CREATE_REVISION ->
           key(READ, compare.getKey());
       case DOCUMENT -> {
         if (compare.getDocument().getCompare().hasDocument()) {
@@ -162,7 +169,9 @@ record PermissionCheck(Identity caller) {
     return collection(WRITE, update.getCollection()) && collection(READ, update.getCollection());
   }
 
-  /** Only a cluster administrator may choose an embedder, because nodes send requests to its URL. */
+  /**
+   * Only a cluster administrator may choose an embedder, because nodes send requests to its URL.
+   */
   private boolean defineCollection(String name, boolean setsEmbedder) {
     return collection(ADMIN, name)
         && (!setsEmbedder

@@ -116,7 +116,10 @@ final class AccessCases {
     write("create_collection { collection { name: '$NEW' } }", OK, ADMIN_COLLECTIONS);
     write("alter_collection { name: '$OLD' add_indexes: 'n' }", OK, ADMIN_COLLECTIONS);
     String embedder = "embedder { url: 'http://127.0.0.1:1/v1' }";
-    write("create_collection { collection { name: '$NEW' dimension: 1 " + embedder + " } }", OK, ADMIN_CLUSTER);
+    write(
+        "create_collection { collection { name: '$NEW' dimension: 1 " + embedder + " } }",
+        OK,
+        ADMIN_CLUSTER);
     write("alter_collection { name: '$OLD' " + embedder + " }", REJECTED, ADMIN_CLUSTER);
     write("alter_collection { name: '$OLD' embedder {} }", OK, ADMIN_CLUSTER);
     step("update_documents { collection: 'docs' unset: 'n' }", WRITE_DOCUMENTS, READ_DOCUMENTS);

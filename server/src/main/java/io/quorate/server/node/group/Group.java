@@ -140,7 +140,13 @@ public final class Group implements AutoCloseable {
       resources.add(
           new WitnessLeadershipTransfer(replicator, core.memberCache::isWitness, leadership));
     }
-    resources.add(new ExpiryProposer(replicator, core.state, proposer, proposer::clusterTimeMs, () -> requests.diskFullPolicy.rejectionReason().isPresent()));
+    resources.add(
+        new ExpiryProposer(
+            replicator,
+            core.state,
+            proposer,
+            proposer::clusterTimeMs,
+            () -> requests.diskFullPolicy.rejectionReason().isPresent()));
     resources.add(new KeyExpiryProposer(replicator, core.state, proposer));
     resources.add(new NoOpProposer(replicator, proposer));
     checks.start();

@@ -142,11 +142,11 @@ final class RolledBackOperationsFile implements AutoCloseable {
           case KvOperation.Transaction transaction -> describe(transaction, line);
           case KvOperation.Step step -> describe(step, line);
           case DocumentOperation.CreateCollection(Collection collection) -> {
-              line.put("operation", "create_collection")
-                  .put("collection", collection.getName())
-                  .put("dimension", collection.getDimension())
-                  .put("metric", collection.getMetric().name())
-                  .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
+            line.put("operation", "create_collection")
+                .put("collection", collection.getName())
+                .put("dimension", collection.getDimension())
+                .put("metric", collection.getMetric().name())
+                .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
             line.putPOJO("text_fields", List.copyOf(collection.getTextFieldsList()));
             describe(collection.hasEmbedder() ? collection.getEmbedder() : null, line);
           }

@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Runs on the leader and proposes log entries that remove expired leases, expired client sessions
- * and the documents of dropped collections, and that build and delete field indexes. Has its own thread.
+ * and the documents of dropped collections, and that build and delete field indexes. Has its own
+ * thread.
  *
  * <p>The state machine decides what has expired, based on the timestamp of the log entry. A
  * proposal that comes too early has no effect, so the timing here only needs to be approximate.
@@ -40,7 +41,11 @@ public final class ExpiryProposer implements AutoCloseable {
    * @param disksFull whether writes that add data are rejected, which also pauses index builds
    */
   public ExpiryProposer(
-      Consensus replicator, LocalState state, Proposer proposer, LongSupplier clusterNowMs, BooleanSupplier disksFull) {
+      Consensus replicator,
+      LocalState state,
+      Proposer proposer,
+      LongSupplier clusterNowMs,
+      BooleanSupplier disksFull) {
     this.replicator = replicator;
     this.state = state;
     this.proposer = proposer;
