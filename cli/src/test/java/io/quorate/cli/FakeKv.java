@@ -135,9 +135,9 @@ final class FakeKv extends KvGrpc.KvImplBase {
                               .map(FakeKv::lease)
                               .toList()))
               .build();
-      case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, SEARCH_DOCUMENTS ->
+      case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, COUNT_DOCUMENTS, SEARCH_DOCUMENTS ->
           cluster.store().read(view -> documents(view, request, reply)).build();
-      case LEASE_GET, LIST_CHANGES, COUNT_DOCUMENTS, KIND_NOT_SET ->
+      case LEASE_GET, LIST_CHANGES, KIND_NOT_SET ->
           throw new IllegalArgumentException("this read type is not implemented by the fake");
     };
   }
@@ -150,6 +150,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
       case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
       case QUERY_DOCUMENTS ->
           reply.setDocuments(view.documents(request.getQueryDocuments(), () -> {}));
+      case COUNT_DOCUMENTS -> reply.setCount(view.count(request.getCountDocuments(), () -> {}));
       default ->
           reply.setSearch(view.search(request.getSearchDocuments(), SearchIndex.NONE, () -> {}));
     };

@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
+import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.OperationCodec;
@@ -51,6 +52,11 @@ final class FakeStore implements AutoCloseable {
     var proposed = new ProposedCommand(session, sequence, 0, OperationCodec.decode(operation));
     index++;
     var applied = engine.apply(1, index, new Entry(index, index, List.of(proposed)));
+    while (engine.hasIndexTasks()) {
+      index++;
+      var chunk = ProposedCommand.of(new Command.MaintainIndexes(1000));
+      engine.apply(1, index, new Entry(index, index, List.of(chunk)));
+    }
     return ResultCodec.encode(applied.getFirst());
   }
 

@@ -168,7 +168,7 @@ class DocumentSafetyTest {
 
   @Test
   void deeplyNestedMetadataIsRejected() {
-    Object deepest = 1;
+    Object deepest = 1L;
     for (var i = 0; i < 16; i++) {
       deepest = Map.of("a", deepest);
     }

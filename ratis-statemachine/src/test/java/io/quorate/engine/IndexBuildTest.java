@@ -199,6 +199,7 @@ class IndexBuildTest extends EngineFixture {
   }
 
   private void reopen(Path state) {
+    driver.engine.flush();
     driver.close();
     driver = new Driver(state);
   }
