@@ -46,31 +46,23 @@ public enum Bug {
   KvApi inject(KvApi delegate) {
     return switch (this) {
       case READS_WITHOUT_BARRIER ->
-          new KvApi(
-              delegate.writes(), new ReadBugInjector(delegate.reads(), ReadBugInjector::weakened));
-      case SLEEPING_LEASE -> new KvApi(delegate.writes(), new SleepingLease(delegate.reads()));
+          delegate.withReads(new ReadBugInjector(delegate.reads(), ReadBugInjector::weakened));
+      case SLEEPING_LEASE -> delegate.withReads(new SleepingLease(delegate.reads()));
       case EARLY_ACKNOWLEDGEMENT ->
-          new KvApi(new EarlyAcknowledgement(delegate.writes()), delegate.reads());
+          delegate.withWrites(new EarlyAcknowledgement(delegate.writes()));
       case FORGOTTEN_SESSIONS ->
-          new KvApi(new ForgottenSessions(delegate.writes()), delegate.reads());
+          delegate.withWrites(new ForgottenSessions(delegate.writes()));
       case UNPINNED_PAGES ->
-          new KvApi(
-              delegate.writes(), new ReadBugInjector(delegate.reads(), ReadBugInjector::unpinned));
-      case TORN_READS -> new KvApi(delegate.writes(), new TornReads(delegate.reads()));
+          delegate.withReads(new ReadBugInjector(delegate.reads(), ReadBugInjector::unpinned));
+      case TORN_READS -> delegate.withReads(new TornReads(delegate.reads()));
       case IGNORED_TOKENS ->
-          new KvApi(
-              delegate.writes(),
-              new ReadBugInjector(delegate.reads(), ReadBugInjector::withoutToken));
+          delegate.withReads(new ReadBugInjector(delegate.reads(), ReadBugInjector::withoutToken));
       case CLAIMED_FRESHNESS ->
-          new KvApi(delegate.writes(), new ClaimedFreshness(delegate.reads()));
+          delegate.withReads(new ClaimedFreshness(delegate.reads()));
       case DROPPED_COMPARES ->
-          new KvApi(
-              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutCompares),
-              delegate.reads());
+          delegate.withWrites(new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutCompares));
       case DROPPED_PRECONDITIONS ->
-          new KvApi(
-              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutPrecondition),
-              delegate.reads());
+          delegate.withWrites(new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutPrecondition));
       case FAILED_START -> throw new IllegalStateException("planted");
     };
   }

@@ -110,7 +110,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     grpc.add(admin.clusterService(group::clusterApi, errors));
     grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();
-    http.serve(new KvApi(overHttp, overHttp), group.clusterApi());
+    http.serve(new KvApi(overHttp, overHttp, overHttp), group.clusterApi());
     current = group;
   }
 

@@ -9,6 +9,8 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WatchResponse;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
@@ -16,6 +18,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
 import io.quorate.server.api.WriteApi;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,14 +33,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes every read and write before passing it on with the caller's verified identity. A
+ * Authorizes every read, write and watch before passing it on with the caller's verified identity. A
  * denied request does not affect the others in its batch. Thread-safe; never blocks.
  *
  * @param countsRequests whether each request counts toward the caller's rate limit. This is false
  *     for HTTP, where one request can need several operations, and for forwarded writes
  */
 public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsRequests)
-    implements WriteApi, ReadApi {
+    implements WriteApi, ReadApi, WatchApi {
 
   /** How to check one type of request, and how to name it in the audit log. */
   private record Kind<Q>(BiPredicate<PermissionCheck, Q> check, Function<Q, String> action) {}
@@ -49,6 +52,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
   private static final Kind<ReadRequest> READ =
       new Kind<>(PermissionCheck::read, read -> action(read.getKindCase()));
   private static final Kind<ScanRequest> SCAN = new Kind<>(PermissionCheck::scan, _ -> "scan");
+  private static final Kind<WatchRequest> WATCH = new Kind<>(PermissionCheck::watch, _ -> "watch");
 
   static String action(Enum<?> kind) {
     return kind.name().toLowerCase(Locale.ROOT);
@@ -217,6 +221,48 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
       @Override
       public void close() {
         scan.close();
+      }
+    };
+  }
+
+  @Override
+  public CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {
+    return this.<WatchRequest, WatchStream>dispatch(
+            WATCH,
+            List.of(request),
+            context,
+            (_, access) ->
+                List.of(
+                    api.watches()
+                        .watch(request, access.context)
+                        .thenApply(stream -> checkEachResponse(stream, request, access))))
+        .getFirst();
+  }
+
+  /**
+   * Checks the caller's access after each response has been read, so that the caller never receives
+   * a change that was applied after the access was revoked. Progress marks make an idle watch
+   * notice a revocation too.
+   */
+  private WatchStream checkEachResponse(WatchStream stream, WatchRequest request, Access access) {
+    return new WatchStream() {
+      @Override
+      public @Nullable WatchResponse poll() {
+        WatchResponse response = stream.poll();
+        if (response != null) {
+          recheck(WATCH, request, access);
+        }
+        return response;
+      }
+
+      @Override
+      public void onAvailable(Runnable listener) {
+        stream.onAvailable(listener);
+      }
+
+      @Override
+      public void close() {
+        stream.close();
       }
     };
   }

@@ -7,6 +7,7 @@ import static io.quorate.proto.v1.Permission.WRITE;
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.quorate.command.Bytes;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteDocuments;
@@ -23,6 +24,7 @@ import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.UpdateDocuments;
+import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.RequestException;
 
 /**
@@ -94,6 +96,19 @@ record PermissionCheck(Identity caller) {
    */
   boolean scan(ScanRequest scan) {
     return range(READ, scan.getStart(), scan.getEnd());
+  }
+
+  /** Checks a watch. Its cursor needs no check, because a cursor does not select any data. */
+  boolean watch(WatchRequest watch) {
+    return switch (watch.getTargetCase()) {
+      case KEY -> key(READ, watch.getKey());
+      case PREFIX -> {
+        Bytes end = Bytes.wrap(watch.getPrefix().toByteArray()).prefixEnd();
+        yield range(READ, watch.getPrefix(), ByteString.copyFrom(end.array()));
+      }
+      case COLLECTION -> collection(READ, watch.getCollection());
+      case TARGET_NOT_SET -> throw unsupported();
+    };
   }
 
   private boolean transaction(Transaction transaction) {

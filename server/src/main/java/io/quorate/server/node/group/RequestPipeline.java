@@ -124,7 +124,8 @@ final class RequestPipeline {
   }
 
   KvApi api() {
-    return new KvApi(writes, core.witness ? new WitnessReadRejector(core.replicator) : reader);
+    var rejector = new WitnessReadRejector(core.replicator);
+    return new KvApi(writes, core.witness ? rejector : reader, rejector);
   }
 
   /**

@@ -301,18 +301,19 @@ public final class MirrorNode implements ServerNode {
         (writes, _, _) ->
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
-    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, reads));
+    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, reads, (_, _) -> CompletableFuture.failedFuture(source.readOnlyError())));
     ReadApi metered = metrics.metered(decorated.reads());
     var api =
         new KvApi(
             metrics.metered(decorated.writes()),
-            source.confirmsReads() ? metered : new EventualByDefault(metered));
+            source.confirmsReads() ? metered : new EventualByDefault(metered),
+            decorated.watches());
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var service = new KvService(overGrpc, overGrpc, reporter, errors);
     grpc.add(service);
     grpc.add(new AuthService(admin, authorizer, errors));
-    http.serve(new KvApi(overHttp, overHttp), admin);
+    http.serve(new KvApi(overHttp, overHttp, overHttp), admin);
     resources.add(
         () -> {
           http.drain(DRAIN_TIMEOUT);

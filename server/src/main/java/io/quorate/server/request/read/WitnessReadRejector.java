@@ -3,16 +3,18 @@ package io.quorate.server.request.read;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
 import io.quorate.server.raft.Consensus;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Handles reads on a witness, which stores no data, by rejecting them with the leader's address.
+ * Handles reads and watches on a witness, which stores no data, by rejecting them with the leader's address.
  */
-public final class WitnessReadRejector implements ReadApi {
+public final class WitnessReadRejector implements ReadApi, WatchApi {
   private final Consensus consensus;
 
   public WitnessReadRejector(Consensus consensus) {
@@ -34,6 +36,11 @@ public final class WitnessReadRejector implements ReadApi {
 
   @Override
   public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
+    return reject();
+  }
+
+  @Override
+  public CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext call) {
     return reject();
   }
 }

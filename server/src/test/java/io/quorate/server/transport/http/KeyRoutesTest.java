@@ -49,7 +49,7 @@ class KeyRoutesTest {
 
   private HttpServer start(AccessControl access) {
     HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
-    started.serve(new KvApi(keys, keys), NO_CLUSTER);
+    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER);
     return started;
   }
 
@@ -343,7 +343,7 @@ class KeyRoutesTest {
     server.close();
     server =
         FakeNode.startServer(FakeNode.LOCAL_ACCESS, NodeStatus.newBuilder().setVoter(true).build());
-    server.serve(new KvApi(keys, keys), NO_CLUSTER);
+    server.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER);
     keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
     keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));
     post("{\"key\":\"k\",\"value\":\"v\"}", 200);
@@ -367,7 +367,7 @@ class KeyRoutesTest {
   @Test
   void retriesStopBeforeTheDeadlineWithTheKnownOutcome() {
     keys.failure = RequestException.unavailable("no leader");
-    var requests = new KvRequestExecutor(() -> new KvApi(keys, keys), () -> true);
+    var requests = new KvRequestExecutor(() -> new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), () -> true);
     var context = RequestContext.internal(Duration.ofMillis(1200));
     var write = requests.write(Operation.newBuilder(), null, context);
     assertEquals(keys.failure, assertThrows(CompletionException.class, write::join).getCause());

@@ -18,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -77,7 +78,7 @@ class ReplicationRoutesTest {
 
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
     HttpServer started = FakeNode.startServer(FakeNode.LOCAL_ACCESS, self);
-    started.serve(new KvApi(keys, keys), FakeCluster.of(cluster));
+    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), FakeCluster.of(cluster));
     return started;
   }
 

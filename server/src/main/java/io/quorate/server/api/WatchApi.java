@@ -1,0 +1,44 @@
+package io.quorate.server.api;
+
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WatchResponse;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams changes to keys and documents from this node's local state; see watch.proto. Failures are
+ * reported as {@link RequestException}. Thread-safe; never blocks.
+ */
+public interface WatchApi {
+  /**
+   * Establishes a watch. The caller must close the stream, even if it no longer needs it when the
+   * future completes.
+   *
+   * @param context its deadline and memory reservation apply only until the future completes
+   */
+  CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context);
+
+  /** The responses of one watch. A consumer that stops polling holds no responses in memory. */
+  interface WatchStream extends AutoCloseable {
+    /**
+     * Returns the next response, or null if there is none yet. The first response has no events,
+     * and an idle stream has a progress mark every second. Call this method only when the consumer
+     * can accept a response, and from one thread at a time. It never waits for changes, but it may
+     * read from disk, so it must not run on an event loop.
+     *
+     * @throws RequestException if the watch has failed; the caller must still close it
+     */
+    @Nullable WatchResponse poll();
+
+    /**
+     * Sets the listener that runs when {@link #poll} may have a new result. It is only guaranteed
+     * to run after {@code poll} has returned null, so set it first and then poll until the result
+     * is null. The listener runs on a shared thread and must only hand the work to another thread.
+     */
+    void onAvailable(Runnable listener);
+
+    /** Ends the watch. Idempotent, and may be called from any thread. */
+    @Override
+    void close();
+  }
+}
