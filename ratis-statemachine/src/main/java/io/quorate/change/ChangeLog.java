@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KeyValueCodec;
+import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.Changes;
 import io.quorate.proto.internal.v1.CollectionChange;
@@ -14,6 +15,7 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteTarget;
+import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -59,15 +61,15 @@ public final class ChangeLog {
    * A closed segment of the change log, covering records {@code first} to {@code first + count -
    * 1}.
    */
-  private record Segment(long first, long count, long bytes, long lastTimeMs) {
-    static Segment decode(long first, Bytes stored) {
+  private record Segment(long first, long count, long bytes, long lastTimeMs, ChangePosition last) {
+    static Segment decode(long first, Bytes stored, ChangePosition bound) {
       ByteBuffer buffer = ByteBuffer.wrap(stored.array());
-      return new Segment(first, buffer.getLong(), buffer.getLong(), buffer.getLong());
+      return new Segment(first, buffer.getLong(), buffer.getLong(), buffer.getLong(), ChangePosition.read(buffer, bound));
     }
 
     Bytes encode() {
-      return Bytes.wrap(
-          ByteBuffer.allocate(24).putLong(count).putLong(bytes).putLong(lastTimeMs).array());
+      ByteBuffer buffer = ByteBuffer.allocate(24 + ChangePosition.BYTES);
+      return Bytes.wrap(last.writeTo(buffer.putLong(count).putLong(bytes).putLong(lastTimeMs)).array());
     }
   }
 
@@ -91,6 +93,15 @@ public final class ChangeLog {
   /** The cluster time of the last change in the segment that is being appended to. */
   private long openLastMs;
 
+  /** The position of the change before {@link #next}, even if it has been trimmed. */
+  private ChangePosition lastAppended = ChangePosition.NONE;
+
+  /**
+   * The position of the change before {@link #first}. It shows whether a reader that knows only a
+   * log position has missed any changes.
+   */
+  private ChangePosition lastTrimmed = ChangePosition.NONE;
+
   private final Deque<Segment> segments = new ArrayDeque<>();
 
   /** The changes made so far by the operation that is being applied. */
@@ -107,7 +118,7 @@ public final class ChangeLog {
    * Loads the change log for reading only. The list of segments is not loaded, because only writers
    * need it.
    */
-  static ChangeLog load(StateReader state) {
+  public static ChangeLog load(StateReader state) {
     var log = new ChangeLog();
     Bytes stored = state.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY);
     if (stored != null) {
@@ -119,8 +130,18 @@ public final class ChangeLog {
       log.openBytes = buffer.getLong();
       log.openFirstMs = buffer.getLong();
       log.openLastMs = buffer.getLong();
+      ChangePosition bound = buffer.hasRemaining() ? ChangePosition.NONE : appliedBound(state);
+      log.lastAppended = ChangePosition.read(buffer, bound);
+      log.lastTrimmed = ChangePosition.read(buffer, log.first == 1 ? ChangePosition.NONE : bound);
     }
     return log;
+  }
+
+  /** Returns an upper bound for the positions that an older release did not record. */
+  private static ChangePosition appliedBound(StateReader state) {
+    TermIndex applied =
+        AppliedPosition.read(state.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
+    return new ChangePosition(applied.term(), applied.index(), 0);
   }
 
   /**
@@ -129,10 +150,11 @@ public final class ChangeLog {
    */
   public static ChangeLog open(StateReader state) {
     ChangeLog log = load(state);
+    var bound = new ChangePosition(log.lastAppended.term(), log.lastAppended.index(), 0);
     state.scanPrefix(
         ColumnFamily.META,
         Keyspace.CHANGE_SEGMENTS,
-        (key, value) -> log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes())));
+        (key, value) -> log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes(), bound)));
     return log;
   }
 
@@ -147,6 +169,14 @@ public final class ChangeLog {
   /** Returns the counter (sequence number) that the next change will get. */
   public long next() {
     return next;
+  }
+
+  public ChangePosition lastAppended() {
+    return lastAppended;
+  }
+
+  public ChangePosition lastTrimmed() {
+    return lastTrimmed;
   }
 
   public long bytes() {
@@ -207,6 +237,11 @@ public final class ChangeLog {
             .setCollection(collection)
             .setDocument(document)
             .setDeleted(deleted);
+    // The flag keeps a watcher from erasing the vector by writing the document back. Changes
+    // without a revision must keep the size that they had in older releases.
+    if (!newVectorHash.equals(Hash128.ZERO) && document.getRevision() != 0) {
+      change.getDocumentBuilder().setVectorOmitted(true);
+    }
     if (!oldVectorHash.equals(newVectorHash)) {
       change.setFormerVector(bytes(oldVectorHash)).setVector(bytes(newVectorHash));
     }
@@ -321,7 +356,7 @@ public final class ChangeLog {
   }
 
   private void closeSegment(Batch batch) {
-    var segment = new Segment(openFirst, next - openFirst, openBytes, openLastMs);
+    var segment = new Segment(openFirst, next - openFirst, openBytes, openLastMs, lastAppended);
     batch.put(ColumnFamily.META, Keyspace.changeSegment(segment.first), segment.encode());
     segments.add(segment);
     openFirst = next;
@@ -338,6 +373,7 @@ public final class ChangeLog {
       Changes record = Changes.newBuilder().addAllChanges(entryChanges).build();
       batch.append(
           ColumnFamily.CHANGE, Keyspace.change(next - 1), Bytes.wrap(record.toByteArray()));
+      lastAppended = ChangePosition.of(entryChanges.getLast());
       entryChanges.clear();
     }
     long maxRecords =
@@ -355,6 +391,7 @@ public final class ChangeLog {
       batch.delete(ColumnFamily.META, Keyspace.changeSegment(oldest.first));
       bytes -= oldest.bytes;
       first = oldest.first + oldest.count;
+      lastTrimmed = oldest.last;
       remaining--;
     }
     if (dirty || first > previousFirst) {
@@ -374,6 +411,8 @@ public final class ChangeLog {
       batch.delete(ColumnFamily.META, Keyspace.changeSegment(segment.first));
     }
     segments.clear();
+    lastAppended = new ChangePosition(batch.term(), batch.index(), 0);
+    lastTrimmed = lastAppended;
     first = next;
     openFirst = next;
     bytes = 0;
@@ -389,15 +428,15 @@ public final class ChangeLog {
   }
 
   private Bytes counters() {
-    return Bytes.wrap(
-        ByteBuffer.allocate(56)
+    ByteBuffer buffer =
+        ByteBuffer.allocate(56 + 2 * ChangePosition.BYTES)
             .putLong(first)
             .putLong(next)
             .putLong(bytes)
             .putLong(openFirst)
             .putLong(openBytes)
             .putLong(openFirstMs)
-            .putLong(openLastMs)
-            .array());
+            .putLong(openLastMs);
+    return Bytes.wrap(lastTrimmed.writeTo(lastAppended.writeTo(buffer)).array());
   }
 }

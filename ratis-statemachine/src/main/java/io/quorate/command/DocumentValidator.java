@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * sorting fields by name and dropping unknown protobuf fields. As a result, all nodes store the
  * same bytes regardless of their software version.
  */
-final class DocumentValidator {
+public final class DocumentValidator {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,128}");
 
   /**
@@ -33,7 +33,8 @@ final class DocumentValidator {
 
   private DocumentValidator() {}
 
-  static void checkCollectionName(String name) {
+  /** Throws {@link InvalidCommandException} if a collection cannot have the name. */
+  public static void checkCollectionName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidCommandException(
           "invalid collection name \"%s\"; use 1 to 128 letters, digits, '_', '-' or '.'"

@@ -1,7 +1,9 @@
 package io.quorate.engine;
 
 import io.quorate.change.ChangeHeaders;
+import io.quorate.change.ChangeLog;
 import io.quorate.change.ChangeLogReader;
+import io.quorate.change.ChangePosition;
 import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.ReplicatedSettings;
@@ -258,21 +260,40 @@ public final class StateView implements AutoCloseable {
 
   /**
    * Returns the sequence number of the first retained change log record after the given Raft log
-   * position. Uses binary search.
+   * position. Uses exponential search from the end, because the position is usually recent.
    */
   public long firstChangeAfter(TermIndex position) {
     long low = firstChange();
     long high = operations() + 1;
-    while (low < high) {
-      long middle = (low + high) / 2;
-      Change change = changes(middle, 1).getFirst().change();
-      if (new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0) {
-        high = middle;
+    for (long step = 1; low < high; step = Math.min(2 * step, high)) {
+      long probe = Math.max(high - step, (low + high) / 2);
+      if (isChangeAfter(probe, position)) {
+        high = probe;
       } else {
-        low = middle + 1;
+        low = probe + 1;
       }
     }
     return low;
+  }
+
+  private boolean isChangeAfter(long counter, TermIndex position) {
+    List<ChangeRecord> found = changes(counter, 1);
+    if (found.isEmpty()) {
+      // The change was trimmed after this view was opened, which the caller's next read detects.
+      return true;
+    }
+    Change change = found.getFirst().change();
+    return new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0;
+  }
+
+  /** Returns the position of the last change, even if it has been trimmed. */
+  public ChangePosition lastChange() {
+    return ChangeLog.load(state).lastAppended();
+  }
+
+  /** Returns the position of the change before {@link #firstChange}. */
+  public ChangePosition lastTrimmedChange() {
+    return ChangeLog.load(state).lastTrimmed();
   }
 
   /**
