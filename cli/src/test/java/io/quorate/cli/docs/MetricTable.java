@@ -104,6 +104,7 @@ public final class MetricTable {
       metrics.heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
       metrics.cursors(() -> 0);
+      metrics.watches(() -> 0, () -> 0, () -> 0, Map.of("overloaded", () -> 0));
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
       metrics.mirror(MirrorStatus::getDefaultInstance, true);

@@ -40,6 +40,7 @@ public record NodeConfig(
     Limits limits,
     Proposals proposals,
     Reads reads,
+    Watch watch,
     Scrub scrub,
     Snapshot snapshot,
     Disk disk,
@@ -177,6 +178,13 @@ public record NodeConfig(
    *     nodes
    */
   public record Reads(int weight, int maxCursors, Duration cursorTimeout) {}
+
+  /**
+   * The limits on open watches.
+   *
+   * @param maxPerClient the limit for each user, and for each host whose callers have no user
+   */
+  public record Watch(int maxPerConnection, int maxPerClient, int maxPerNode) {}
 
   /**
    * The schedule of scrubs, which compare all data between members.
@@ -372,6 +380,10 @@ public record NodeConfig(
             settings.get(SettingCatalog.READ_WEIGHT),
             settings.get(SettingCatalog.MAX_CURSORS),
             settings.get(SettingCatalog.CURSOR_TIMEOUT)),
+        new Watch(
+            settings.get(SettingCatalog.WATCHES_PER_CONNECTION),
+            settings.get(SettingCatalog.WATCHES_PER_CLIENT),
+            settings.get(SettingCatalog.WATCHES_PER_NODE)),
         new Scrub(settings.get(SettingCatalog.SCRUB_INTERVAL)),
         new Snapshot(settings.get(SettingCatalog.SNAPSHOT_RATE)),
         new Disk(

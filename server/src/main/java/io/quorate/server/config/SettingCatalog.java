@@ -479,6 +479,27 @@ final class SettingCatalog {
           duration(seconds(1), hours(24)),
           seconds(60),
           "How long a scan cursor keeps its snapshot after its last page was read.");
+  static final Setting<Integer> WATCHES_PER_CONNECTION =
+      constant(
+          "watch.max_per_connection",
+          integer(1, 9_000),
+          2_000,
+          "The maximum number of open watches on one connection. Further watches are rejected"
+              + " with OVERLOADED.");
+  static final Setting<Integer> WATCHES_PER_CLIENT =
+      constant(
+          "watch.max_per_client",
+          integer(1, 1_000_000),
+          5_000,
+          "The maximum number of open watches that this node allows each user or, without"
+              + " authentication, each IP address.");
+  static final Setting<Integer> WATCHES_PER_NODE =
+      constant(
+          "watch.max_per_node",
+          integer(1, 1_000_000),
+          20_000,
+          "The maximum number of open watches on this node. Each lock that has waiters on this node"
+              + " counts as one watch.");
 
   // Snapshot, disk and maintenance settings.
 
@@ -520,19 +541,23 @@ final class SettingCatalog {
           "change_log.operations",
           count(1_000, 1_000_000_000),
           1_000_000L,
-          "The maximum number of changes retained for change feeds.");
+          "The maximum number of changes in the change log. Each changed key or document is one"
+              + " change. A watch that falls behind any change_log limit, or resumes from an older"
+              + " cursor, fails with CURSOR_EXPIRED.");
   static final Setting<Long> CHANGE_LOG_BYTES =
       constant(
           "change_log.bytes",
           bytes(MIB, 1024 * GIB),
           GIB,
-          "The maximum total size of the changes retained for change feeds.");
+          "The maximum total size of the change log, which contains the written values and metadata"
+              + " but no vectors. While most disks are full, no changes are retained.");
   static final Setting<Duration> CHANGE_LOG_AGE =
       constant(
           "change_log.age",
           duration(minutes(1), days(365)),
           days(7),
-          "The maximum age of the changes retained for change feeds.");
+          "The maximum age of the changes in the change log. A watch cursor stays valid for longer"
+              + " if no later change has been removed.");
   static final Setting<Duration> SESSION_TTL =
       constant(
           "session.ttl",

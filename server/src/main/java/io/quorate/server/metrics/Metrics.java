@@ -327,6 +327,28 @@ public final class Metrics implements AutoCloseable {
     return new MeteredReads(reads, registry);
   }
 
+  /**
+   * Registers the meters of watches.
+   *
+   * @param errors the numbers of watches that were rejected or ended, by error code
+   */
+  public void watches(
+      IntSupplier open, IntSupplier catchingUp, LongSupplier events, Map<String, LongSupplier> errors) {
+    gauge("quorate.watches.open", "Open watches, including one for each lock that has waiters", open::getAsInt);
+    gauge(
+        "quorate.watches.catching.up",
+        "Watches that are sending a snapshot, or have fallen behind and read the change log from disk",
+        catchingUp::getAsInt);
+    counter("quorate.watch.events", "Events sent to watches", events);
+    errors.forEach(
+        (code, count) ->
+            FunctionCounter.builder(
+                    "quorate.watch.errors", retain(count), it -> (double) it.getAsLong())
+                .tag("code", code)
+                .description("Watches that this node rejected or ended with an error")
+                .register(registry));
+  }
+
   /** Registers the gauge for the number of open scan cursors. */
   public void cursors(IntSupplier open) {
     gauge(

@@ -12,6 +12,7 @@ import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
+import io.quorate.server.transport.grpc.WatchService;
 import io.quorate.server.transport.http.HttpServer;
 import io.quorate.server.transport.peer.NodeService;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -107,6 +108,8 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     KvService service = new KvService(overGrpc, overGrpc, group.topology(), errors);
     kvService = service;
     grpc.add(service);
+    // The interceptor counts a watch toward the rate limit, like any other call.
+    grpc.add(new WatchService(overHttp, errors));
     grpc.add(admin.clusterService(group::clusterApi, errors));
     grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();
@@ -127,14 +130,19 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     if (service != null) {
       service.close();
     }
+    group.closeWatches();
     // Closing the Raft group completes its in-flight requests, which lets the clients' gRPC
     // streams close.
     groups.close(group.spec().groupId());
   }
 
-  /** Waits briefly for in-flight client requests to complete. */
+  /** Ends the watches, and waits briefly for in-flight client requests to complete. */
   @Override
   public void close() {
+    Group group = current;
+    if (group != null) {
+      group.closeWatches();
+    }
     KvService service = kvService;
     try {
       http.drain(DRAIN_TIMEOUT);

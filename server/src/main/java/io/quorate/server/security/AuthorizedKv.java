@@ -14,12 +14,14 @@ import io.quorate.proto.v1.WatchResponse;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.api.WriteApi;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -53,6 +55,9 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
       new Kind<>(PermissionCheck::read, read -> action(read.getKindCase()));
   private static final Kind<ScanRequest> SCAN = new Kind<>(PermissionCheck::scan, _ -> "scan");
   private static final Kind<WatchRequest> WATCH = new Kind<>(PermissionCheck::watch, _ -> "watch");
+
+  /** How often an open watch is checked for an expired token while the policy is unchanged. */
+  private static final Duration WATCH_RECHECK_INTERVAL = Duration.ofMillis(500);
 
   static String action(Enum<?> kind) {
     return kind.name().toLowerCase(Locale.ROOT);
@@ -246,11 +251,15 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
    */
   private WatchStream checkEachResponse(WatchStream stream, WatchRequest request, Access access) {
     return new WatchStream() {
+      private Access checked = access;
+      private Deadline nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
+
       @Override
       public @Nullable WatchResponse poll() {
         WatchResponse response = stream.poll();
-        if (response != null) {
-          recheck(WATCH, request, access);
+        if (response != null && (authorizer.policy() != checked.policy || nextCheck.isPast())) {
+          checked = checkAgain(WATCH, request, checked);
+          nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
         }
         return response;
       }
@@ -338,13 +347,16 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
    * data that was written after the caller lost access. Returns the caller's current identity.
    */
   private <Q> Identity recheck(Kind<Q> kind, Q request, Access earlier) {
-    if (authorizer.policy() == earlier.policy) {
-      return earlier.identity;
-    }
+    return authorizer.policy() == earlier.policy
+        ? earlier.identity
+        : checkAgain(kind, request, earlier).identity;
+  }
+
+  private <Q> Access checkAgain(Kind<Q> kind, Q request, Access earlier) {
     try {
       Access now = access(earlier.context);
       check(kind, request, now);
-      return now.identity;
+      return now;
     } catch (RequestException e) {
       throw authorizer.denied(earlier.context.caller(), kind.action.apply(request), e);
     }

@@ -35,6 +35,8 @@ import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CloseableStack;
@@ -318,6 +320,13 @@ class LogShippingServiceTest {
                 .build())
         .forEachRemaining(chunk -> bytes.addAndGet(chunk.getData().size()));
     return bytes.get();
+  }
+
+  @Test
+  void aWitnessRefusesWatches() {
+    var request = WatchRequest.newBuilder().setCollection("docs").build();
+    var error = failure(() -> WatchGrpc.newBlockingStub(witness.channel).watch(request).next()).error();
+    assertTrue(error.getMessage().contains("is a witness"), error::toString);
   }
 
   @Test

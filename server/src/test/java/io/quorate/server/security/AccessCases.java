@@ -14,6 +14,7 @@ import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -103,6 +104,11 @@ final class AccessCases {
     read("list_changes {}", ADMIN_CLUSTER);
     add(KvGrpc.getScanMethod(), "start: 'a/' end: 'a0'", OK, READ_KEYS);
     add(KvGrpc.getScanMethod(), "", OK, ADMIN_CLUSTER);
+    add(WatchGrpc.getWatchMethod(), "key: 'a/k' snapshot {}", OK, READ_KEYS);
+    add(WatchGrpc.getWatchMethod(), "prefix: 'a/' keys_only: true", OK, READ_KEYS);
+    add(WatchGrpc.getWatchMethod(), "prefix: 'a'", OK, ADMIN_CLUSTER);
+    add(WatchGrpc.getWatchMethod(), "prefix: ''", OK, ADMIN_CLUSTER);
+    add(WatchGrpc.getWatchMethod(), "collection: 'docs' snapshot {}", OK, READ_DOCUMENTS);
   }
 
   private void documents() {

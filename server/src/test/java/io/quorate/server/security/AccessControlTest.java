@@ -37,6 +37,7 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.security.AccessCases.Case;
@@ -75,6 +76,7 @@ class AccessControlTest {
   private static final List<ServiceDescriptor> PROTECTED_SERVICES =
       List.of(
           KvGrpc.getServiceDescriptor(),
+          WatchGrpc.getServiceDescriptor(),
           ClusterGrpc.getServiceDescriptor(),
           AuthGrpc.getServiceDescriptor(),
           SnapshotsGrpc.getServiceDescriptor(),
@@ -384,6 +386,25 @@ class AccessControlTest {
     assertEquals("UNAUTHENTICATED", closed.code());
     assertEquals(Outcome.UNKNOWN, closed.error().getOutcome(), "writes may have been in flight");
     assertEquals("UNAUTHENTICATED", delayed.finish().code());
+  }
+
+  @Test
+  void anOpenWatchEndsWhenItsPermissionIsRevokedAndSeesNoLaterWrite() {
+    TestClient client = follower().with(createUser("wanda", Need.READ_KEYS.grant));
+    var busy = client.open(WatchGrpc.getWatchMethod(), new Metadata()).send("prefix: 'a/'");
+    var idle = client.open(WatchGrpc.getWatchMethod(), new Metadata()).send("key: 'a/idle'");
+    busy.call.halfClose();
+    idle.call.halfClose();
+    soon().until(() -> !busy.messages.isEmpty() && !idle.messages.isEmpty());
+    write(admin(), "put { key: 'a/watched' value: 'before' }");
+    soon().until(() -> busy.messages.toString().contains("before"));
+
+    change("revoke_role { user: 'wanda' role: 'wanda' }");
+    write(admin(), "put { key: 'a/watched' value: 'afterward' }");
+
+    assertEquals("PERMISSION_DENIED", busy.awaitEnd().code());
+    assertFalse(busy.awaitEnd().text().contains("afterward"));
+    assertEquals("PERMISSION_DENIED", idle.awaitEnd().code());
   }
 
   @Test

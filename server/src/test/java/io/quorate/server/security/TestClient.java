@@ -15,6 +15,7 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
@@ -55,6 +56,7 @@ record TestClient(
     final ClientCall<Q, R> call;
     private final MethodDescriptor<Q, R> method;
     private final CompletableFuture<Result> result = new CompletableFuture<>();
+    private final CompletableFuture<Void> responded = new CompletableFuture<>();
 
     private Call(MethodDescriptor<Q, R> method, ClientCall<Q, R> call) {
       this.method = method;
@@ -73,6 +75,16 @@ record TestClient(
       return awaitEnd();
     }
 
+    /** Ends a stream that the server would keep open, and reports it as OK if it has a response. */
+    Result finishAtFirstResponse() {
+      call.halfClose();
+      var accepted = new Result("OK", "", messages, Error.getDefaultInstance());
+      var _ = responded.thenRun(() -> result.complete(accepted));
+      Result first = awaitEnd();
+      call.cancel("done", null);
+      return first;
+    }
+
     Result awaitEnd() {
       return result.orTimeout(30, TimeUnit.SECONDS).join();
     }
@@ -80,6 +92,7 @@ record TestClient(
     @Override
     public void onMessage(R message) {
       messages.add((Message) message);
+      responded.complete(null);
     }
 
     @Override
@@ -137,7 +150,8 @@ record TestClient(
   }
 
   Result call(MethodDescriptor<?, ?> method, String request) {
-    return open(method, new Metadata()).send(request).finish();
+    Call<?, ?> call = open(method, new Metadata()).send(request);
+    return method.equals(WatchGrpc.getWatchMethod()) ? call.finishAtFirstResponse() : call.finish();
   }
 
   /** Sends an HTTP request, which is given as "METHOD /path" and an optional JSON body. */

@@ -210,6 +210,11 @@ public final class Group implements AutoCloseable {
     return requests.api();
   }
 
+  /** Ends all watches, so that their clients resume them on other nodes. */
+  public void closeWatches() {
+    requests.watches.close();
+  }
+
   /** Wraps the given API so that its requests are counted and timed. */
   public KvApi metered(KvApi api) {
     return new KvApi(core.metrics.metered(api.writes()), core.metrics.metered(api.reads()), api.watches());

@@ -16,6 +16,7 @@ import io.quorate.server.request.read.LeaderReadIndex;
 import io.quorate.server.request.read.MemberReadSource;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.WitnessReadRejector;
+import io.quorate.server.request.watch.WatchManager;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteForwarder;
 import io.quorate.server.request.write.WriteRejection;
@@ -37,6 +38,7 @@ final class RequestPipeline {
   final DiskFullPolicy diskFullPolicy;
   final SearchIndexes indexes;
   final ReadService reader;
+  final WatchManager watches;
 
   final WriteService writes;
   private final GroupCoreComponents core;
@@ -77,6 +79,10 @@ final class RequestPipeline {
                 onCorruption,
                 AsyncCalls.VIRTUAL_THREADS,
                 System::nanoTime));
+    this.watches =
+        core.resources.add(
+            new WatchManager(
+                reader, core.state, core.node.profile().name(), core.config.watch(), WatchManager.Tuning.DEFAULT));
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
@@ -96,6 +102,7 @@ final class RequestPipeline {
         core.proposer::queued,
         () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
     core.metrics.cursors(reader::pinnedScans);
+    core.metrics.watches(watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
   }
 
   private WriteService newWriteService(LeaderChangeNotifier leaderChanges) {
@@ -125,7 +132,7 @@ final class RequestPipeline {
 
   KvApi api() {
     var rejector = new WitnessReadRejector(core.replicator);
-    return new KvApi(writes, core.witness ? rejector : reader, rejector);
+    return core.witness ? new KvApi(writes, rejector, rejector) : new KvApi(writes, reader, watches);
   }
 
   /**

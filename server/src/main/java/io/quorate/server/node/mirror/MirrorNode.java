@@ -4,12 +4,15 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.TermHistory;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
@@ -24,6 +27,7 @@ import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadService;
+import io.quorate.server.request.watch.WatchManager;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
@@ -38,6 +42,7 @@ import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
+import io.quorate.server.transport.grpc.WatchService;
 import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
 import io.quorate.server.transport.peer.LogShippingService;
@@ -82,6 +87,7 @@ public final class MirrorNode implements ServerNode {
   private final MirrorSource source;
   private final ReadService reader;
   private final MirrorReads reads;
+  private final WatchManager watches;
   private final MirrorAdmin admin;
   private final MirrorPromoter promoter;
   private final CheckpointServer checkpoints;
@@ -133,6 +139,9 @@ public final class MirrorNode implements ServerNode {
       this.promoter = resources.add(new MirrorPromoter(config, state, source, reporter, security));
       this.reader = resources.add(newReader());
       this.reads = new MirrorReads(state, reader);
+      this.watches =
+          resources.add(
+              new WatchManager(reader, state.local(), name, config.watch(), WatchManager.Tuning.DEFAULT));
       this.admin =
           new MirrorAdmin(
               name,
@@ -288,6 +297,7 @@ public final class MirrorNode implements ServerNode {
     metrics.state(state.local());
     metrics.mirror(reporter::mirror, source.confirmsReads());
     metrics.cursors(reader::pinnedScans);
+    metrics.watches(watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
     metrics.openViews(() -> state.local().query(Engine::openViews).orElse(0));
     metrics.logShipping(
         this::bytesSent,
@@ -301,7 +311,7 @@ public final class MirrorNode implements ServerNode {
         (writes, _, _) ->
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
-    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, reads, (_, _) -> CompletableFuture.failedFuture(source.readOnlyError())));
+    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, reads, this::watch));
     ReadApi metered = metrics.metered(decorated.reads());
     var api =
         new KvApi(
@@ -312,13 +322,26 @@ public final class MirrorNode implements ServerNode {
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var service = new KvService(overGrpc, overGrpc, reporter, errors);
     grpc.add(service);
+    grpc.add(new WatchService(overHttp, errors));
     grpc.add(new AuthService(admin, authorizer, errors));
     http.serve(new KvApi(overHttp, overHttp, overHttp), admin);
     resources.add(
         () -> {
+          watches.close();
           http.drain(DRAIN_TIMEOUT);
           service.drain(DRAIN_TIMEOUT);
         });
+  }
+
+  private CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {
+    if (!source.confirmsReads()) {
+      return CompletableFuture.failedFuture(
+          RequestException.refused(
+              config.node().name()
+                  + " is a file-based replica, which loads backups and does not follow changes;"
+                  + " watch a member or a mirror"));
+    }
+    return reads.serve(context, () -> watches.watch(request, context));
   }
 
   private void updateIdentity() {

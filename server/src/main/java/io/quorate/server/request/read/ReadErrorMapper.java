@@ -53,7 +53,7 @@ final class ReadErrorMapper {
     }
   }
 
-  private RequestException toRequestException(Throwable failure) {
+  RequestException toRequestException(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);
     return switch (cause) {
       case RequestException request -> request;

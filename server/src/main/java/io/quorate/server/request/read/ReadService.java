@@ -2,6 +2,7 @@ package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.IndexBehindException;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
@@ -29,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -151,25 +153,53 @@ public final class ReadService implements ReadApi, AutoCloseable {
   /** Reads the access control policy, including token hashes. The read is linearizable. */
   public CompletableFuture<AuthPolicy> authPolicy(RequestContext call) {
     var options = ReadOptions.newBuilder().setConsistency(Consistency.LINEARIZABLE).build();
+    return inspect(options, call, false, StateView::authPolicy);
+  }
+
+  /**
+   * Runs a function on a view that satisfies a consistency level. The function may read from disk,
+   * and may run more than once.
+   */
+  public <T> CompletableFuture<T> inspect(
+      ReadOptions options, RequestContext call, Function<StateView, T> function) {
+    return AsyncCalls.callOn(executor, () -> inspect(options, call, true, function));
+  }
+
+  /** Returns a future that completes once the local state satisfies a consistency level. */
+  public CompletableFuture<?> confirm(ReadOptions options, RequestContext call) {
+    return AsyncCalls.callOn(executor, () -> inspect(options, call, false, StateView::applied));
+  }
+
+  private <T> CompletableFuture<T> inspect(
+      ReadOptions options, RequestContext call, boolean slow, Function<StateView, T> function) {
     var read =
-        new ReadOperation<AuthPolicy, AuthPolicy>() {
+        new ReadOperation<T, T>() {
           @Override
           public boolean isLongRunning() {
-            return false;
+            return slow;
           }
 
           @Override
-          public AuthPolicy read(ReadViewHandle handle) {
-            return handle.view().authPolicy();
+          public T read(ReadViewHandle handle) {
+            return function.apply(handle.view());
           }
 
           @Override
-          public AuthPolicy finish(
-              AuthPolicy policy, ReadViewHandle handle, ResponseHeader header) {
-            return policy;
+          public T finish(T result, ReadViewHandle handle, ResponseHeader header) {
+            return result;
           }
         };
     return failures.guard(() -> serve(options, call, read));
+  }
+
+  /** Returns the ID of the cluster whose data this node has. */
+  public String groupId() {
+    return source.groupId();
+  }
+
+  /** Translates the failure of a read of the local state, and halts the node if it is corrupt. */
+  public RequestException toRequestException(Throwable failure) {
+    return failures.toRequestException(failure);
   }
 
   /** Returns the number of database snapshots that are being kept open for paginated scans. */

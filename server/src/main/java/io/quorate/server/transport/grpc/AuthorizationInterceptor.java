@@ -22,6 +22,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Authorizer;
@@ -51,7 +52,8 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                   KvGrpc.getStreamMethod(),
                   KvGrpc.getWriteMethod(),
                   KvGrpc.getReadMethod(),
-                  KvGrpc.getScanMethod()))
+                  KvGrpc.getScanMethod(),
+                  WatchGrpc.getWatchMethod()))
           .putAll(
               rule(
                   CLUSTER_READ,

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.function.Consumer;
@@ -21,12 +22,12 @@ final class InboundMemoryLimit extends ServerStreamTracer {
       new RequestMemoryLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
 
-  /** A tracer factory that applies the memory limit to every call of the key-value service. */
+  /** A tracer factory that applies the memory limit to every call of the Kv and Watch services. */
   static final Factory FACTORY =
       new Factory() {
         @Override
         public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-          return method.startsWith(KvGrpc.SERVICE_NAME + "/")
+          return method.startsWith(KvGrpc.SERVICE_NAME + "/") || method.startsWith(WatchGrpc.SERVICE_NAME + "/")
               ? new InboundMemoryLimit()
               : new ServerStreamTracer() {};
         }

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -49,6 +50,7 @@ final class ServiceRegistry extends HandlerRegistry {
     this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
+                WatchGrpc.getServiceDescriptor(),
                 AuthGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
                 LogShippingGrpc.getServiceDescriptor(),

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Iterators;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
@@ -32,6 +33,10 @@ import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.WatchEvent;
+import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.security.TlsNodeFiles;
@@ -45,6 +50,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -151,6 +157,28 @@ class MirrorNodeTest {
       var snapshot = backups.open(leaf.address(), leaf.clusterStatus().getGroupId());
       assertTrue(snapshot.position().index() >= token.getIndex());
     }
+  }
+
+  @Test
+  void aWatchMovesBetweenAMemberAndAMirrorAndEndsWhenTheMirrorIsCutOff() throws Exception {
+    TestNode root = root();
+    TestNode mirror = mirror("mirror", root);
+    var request = WatchRequest.newBuilder().setPrefix(ByteString.EMPTY);
+    Iterator<WatchResponse> onRoot = WatchGrpc.newBlockingStub(root.channel()).watch(request.build());
+    request.setCursor(onRoot.next().getCursor());
+    root.put("key", "second");
+
+    Iterator<WatchResponse> onMirror = WatchGrpc.newBlockingStub(mirror.channel()).watch(request.build());
+    assertEquals("mirror", onMirror.next().getNode());
+    assertEquals(nextEvents(onRoot), nextEvents(onMirror));
+
+    root.node().close();
+    assertContains("stopping", TestNode.failure(() -> nextEvents(onRoot)).getMessage());
+    assertContains("cannot confirm its state", TestNode.failure(() -> nextEvents(onMirror)).getMessage());
+  }
+
+  private static List<WatchEvent> nextEvents(Iterator<WatchResponse> responses) {
+    return Iterators.find(responses, response -> response.getEventsCount() > 0).getEventsList();
   }
 
   @Test

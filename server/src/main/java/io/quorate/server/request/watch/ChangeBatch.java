@@ -1,0 +1,87 @@
+package io.quorate.server.request.watch;
+
+import io.quorate.change.ChangePosition;
+import io.quorate.change.ChangeRecord;
+import io.quorate.engine.StateView;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.RequestException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Consecutive changes from the change log. A batch always ends with an operation, so that the last
+ * matching event of each transaction is known.
+ *
+ * @param end the position after the last change, whether or not watches can see that change
+ */
+record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
+  /**
+   * A batch ends at a multiple of this number if possible. Watchers that read the log from
+   * different positions therefore soon request the same pages.
+   */
+  private static final int ALIGNMENT = 512;
+
+  /**
+   * Reads the next changes after a cursor, if the view has any.
+   *
+   * @throws RequestException CURSOR_EXPIRED if the next change is no longer retained
+   */
+  static ChangeBatch read(StateView view, WatchCursor after) {
+    var mutations = new ArrayList<Mutation>();
+    WatchCursor cursor = after;
+    int transaction = 0;
+    boolean inOperation = true;
+    for (boolean first = true; inOperation && cursor.counter() < view.operations(); first = false) {
+      int limit = first ? ALIGNMENT - (int) (cursor.counter() % ALIGNMENT) : ALIGNMENT;
+      List<ChangeRecord> records = view.changes(cursor.counter() + 1, limit);
+      // The reader skips trimmed changes silently, even those trimmed after the view was opened.
+      if (records.isEmpty() || records.getFirst().counter() != cursor.counter() + 1) {
+        throw expired();
+      }
+      for (ChangeRecord record : records) {
+        Change change = record.change();
+        cursor = advance(cursor, record);
+        if (Mutation.isVisible(change)) {
+          mutations.add(new Mutation(cursor, change, transaction));
+        }
+        inOperation = !change.getLast();
+        if (!inOperation) {
+          transaction++;
+          if (!first) {
+            break;
+          }
+        }
+      }
+    }
+    return new ChangeBatch(mutations, cursor);
+  }
+
+  private static WatchCursor advance(WatchCursor cursor, ChangeRecord record) {
+    Change change = record.change();
+    long revision = change.getRevision();
+    if (revision == 0) {
+      // A write from before the cluster had revisions reports its log index instead.
+      revision = Mutation.isVisible(change) ? change.getIndex() : cursor.revision();
+    }
+    WatchCursor next =
+        WatchCursor.at(cursor.group(), ChangePosition.of(change), record.counter(), revision);
+    return cursor.snapshotKey() == null ? next : next.withSnapshotKey(cursor.snapshotKey());
+  }
+
+  /** Returns the first page of the mutations that a watch selects. */
+  Page toPage(Predicate<Mutation> filter, boolean keysOnly) {
+    return Page.of(Mutation.toEvents(mutations.stream().filter(filter).toList(), keysOnly), end);
+  }
+
+  static RequestException expired() {
+    return RequestException.of(
+        ErrorCode.CURSOR_EXPIRED,
+        Outcome.NOT_APPLIED,
+        "the changes after the watch's position are no longer retained; start a new watch with a"
+            + " snapshot, and raise the change_log.* limits if watches need to fall further"
+            + " behind");
+  }
+}

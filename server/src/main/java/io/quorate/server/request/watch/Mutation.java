@@ -1,0 +1,95 @@
+package io.quorate.server.request.watch;
+
+import com.google.protobuf.ByteString;
+import io.quorate.proto.internal.v1.Change;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.WatchEvent;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A change that watches can see: one to a key or a document, or the removal of a collection.
+ *
+ * @param cursor the position after the change
+ * @param transaction a number that the changes of one operation share within a {@link ChangeBatch}
+ */
+record Mutation(WatchCursor cursor, Change change, int transaction) {
+  static boolean isVisible(Change change) {
+    return change.hasPut()
+        || change.hasDelete()
+        || change.hasDocument()
+        || change.getCollection().getDropped();
+  }
+
+  boolean isKey() {
+    return change.hasPut() || change.hasDelete();
+  }
+
+  /** Returns the key or the document's ID, which is empty for a dropped collection. */
+  ByteString key() {
+    return isKey() ? record().getKey() : change.getDocument().getDocument().getIdBytes();
+  }
+
+  ByteString collection() {
+    return change.hasDocument()
+        ? change.getDocument().getCollectionBytes()
+        : change.getCollection().getCollection().getNameBytes();
+  }
+
+  private KeyValue record() {
+    return change.hasPut() ? change.getPut() : change.getDelete();
+  }
+
+  /** Converts the mutations of a batch that match one watch to the events of that watch. */
+  static List<Event> toEvents(List<Mutation> matching, boolean keysOnly) {
+    var events = new ArrayList<Event>(matching.size());
+    for (int i = 0; i < matching.size(); i++) {
+      Mutation mutation = matching.get(i);
+      boolean last =
+          i + 1 == matching.size() || matching.get(i + 1).transaction != mutation.transaction;
+      events.add(Event.of(mutation.cursor, mutation.describe(keysOnly).setLastInTransaction(last)));
+    }
+    return events;
+  }
+
+  private WatchEvent.Builder describe(boolean keysOnly) {
+    WatchEvent.Builder event = WatchEvent.newBuilder().setRevision(cursor.revision());
+    if (isKey()) {
+      if (change.hasDelete()) {
+        event.setType(change.getExpired() ? WatchEvent.Type.EXPIRE : WatchEvent.Type.DELETE);
+      }
+      return event.setKv(keyValue(keysOnly));
+    }
+    if (change.hasDocument()) {
+      if (change.getDocument().getDeleted()) {
+        event.setType(WatchEvent.Type.DELETE);
+      }
+      return event.setDocument(document(keysOnly));
+    }
+    return event.setType(WatchEvent.Type.DROP);
+  }
+
+  private KeyValue keyValue(boolean keysOnly) {
+    KeyValue record = record();
+    if (record.getRevision() == 0) {
+      record =
+          record.toBuilder()
+              .setRevision(record.getModifyIndex())
+              .setCreateRevision(record.getCreateIndex())
+              .build();
+    }
+    return keysOnly ? record.toBuilder().clearValue().build() : record;
+  }
+
+  private Document document(boolean keysOnly) {
+    Document.Builder document = change.getDocument().getDocument().toBuilder();
+    if (document.getRevision() == 0) {
+      document.setRevision(document.getModifyIndex()).setCreateRevision(document.getCreateIndex());
+    }
+    if (keysOnly) {
+      document.setMetadataOmitted(document.getMetadata().getFieldsCount() > 0).clearMetadata();
+    }
+    return document.build();
+  }
+}

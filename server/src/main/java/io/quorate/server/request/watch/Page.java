@@ -1,0 +1,53 @@
+package io.quorate.server.request.watch;
+
+import io.quorate.proto.v1.WatchResponse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One step of a watch. Pages are immutable, and watchers at the same position share them.
+ *
+ * @param response the response to send, or null if the step only passes changes that do not match
+ * @param end the watch's position after the step
+ */
+record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
+  /** The size after which a page takes no more events, in terms of {@link Event#heapBytes}. */
+  static final int MAX_BYTES = 256 << 10;
+
+  private static final int OVERHEAD_BYTES = 256;
+
+  static Page skipTo(WatchCursor end) {
+    return new Page(null, end, OVERHEAD_BYTES);
+  }
+
+  /**
+   * Returns a page with as many of the events as fit, and at least one if there are any.
+   *
+   * @param end the position that the watch reaches if all events fit
+   */
+  static Page of(Iterable<Event> events, WatchCursor end) {
+    WatchResponse.Builder response = WatchResponse.newBuilder();
+    WatchCursor last = end;
+    int bytes = OVERHEAD_BYTES;
+    for (Event event : events) {
+      if (bytes >= MAX_BYTES) {
+        return new Page(finish(response, last), last, bytes);
+      }
+      response.addEvents(event.message());
+      bytes += event.heapBytes();
+      last = event.cursor();
+    }
+    return response.getEventsCount() == 0
+        ? skipTo(end)
+        : new Page(finish(response, end), end, bytes);
+  }
+
+  static Page snapshotComplete(WatchCursor end) {
+    return new Page(
+        finish(WatchResponse.newBuilder().setSnapshotComplete(true), end), end, OVERHEAD_BYTES);
+  }
+
+  /** Sets the position of a response and builds it. */
+  static WatchResponse finish(WatchResponse.Builder response, WatchCursor cursor) {
+    return response.setCursor(cursor.encode()).setRevision(cursor.revision()).build();
+  }
+}

@@ -1,0 +1,232 @@
+package io.quorate.server.request.watch;
+
+import com.google.protobuf.ByteString;
+import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.GroupIdCodec;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.request.read.ReadService;
+import io.quorate.server.storage.state.StateAccess;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+
+/** Serves the watches of a member or a mirror. Thread-safe. */
+public final class WatchManager implements WatchApi, AutoCloseable {
+  /**
+   * The limits that are not settings.
+   *
+   * @param bufferBytes the total size of the recent events that are kept in memory
+   * @param snapshotPinTime how long a snapshot may keep one view of the state
+   * @param leaderTimeout how long the node may take to prove that its state is recent. It is also
+   *     the longest wait for the node to reach a cursor, after which another node is a better choice
+   */
+  public record Tuning(long bufferBytes, Duration snapshotPinTime, Duration leaderTimeout) {
+    public static final Tuning DEFAULT =
+        new Tuning(16 << 20, Duration.ofSeconds(30), Duration.ofSeconds(3));
+  }
+
+  private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  /** The first cursor of a watch, and the position of the view in which it was found. */
+  private record Resolved(WatchCursor cursor, WatchCursor head) {}
+
+  private final WatchSource source;
+  private final Duration leaderTimeout;
+  private final WatchLimiter limiter;
+  private final PageLoader loader = new PageLoader();
+  private final WatchStats stats = new WatchStats();
+  private final WatchDispatcher dispatcher;
+  private final Watcher.Shared shared;
+
+  // Only the dispatcher's thread uses these fields.
+  private CompletableFuture<?> leaderCheck = CompletableFuture.completedFuture(null);
+  private Deadline nextLeaderCheck = Deadline.after(Duration.ZERO);
+
+  /** Creates the manager and starts its thread. */
+  public WatchManager(
+      ReadService reads,
+      StateAccess state,
+      String nodeName,
+      NodeConfig.Watch limits,
+      Tuning tuning) {
+    this.source = new WatchSource(state, reads);
+    this.leaderTimeout = tuning.leaderTimeout;
+    this.limiter = new WatchLimiter(limits);
+    this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
+    this.shared =
+        new Watcher.Shared(nodeName, source, dispatcher, loader, stats, tuning.snapshotPinTime);
+    dispatcher.start();
+  }
+
+  @Override
+  public CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {
+    return AsyncCalls.call(() -> open(request, context))
+        .exceptionally(
+            failure -> {
+              RequestException error = source.toError(failure);
+              stats.count(error);
+              throw error;
+            });
+  }
+
+  private CompletableFuture<WatchStream> open(WatchRequest request, RequestContext context) {
+    WatchTarget target = WatchTarget.of(request);
+    ByteString groupId = GroupIdCodec.bytes(source.reads().groupId());
+    WatchStart start = WatchStart.of(request, target, groupId);
+    boolean needsLeader = request.getOptions().getConsistency() != Consistency.EVENTUAL;
+    long generation = source.state().generation();
+    Runnable release = limiter.acquire(context.caller());
+    return AsyncCalls.call(
+            () -> resolve(start, WatchCursor.groupOf(groupId), request.getOptions(), context))
+        .<WatchStream>thenApply(
+            resolved -> {
+              if (source.state().generation() != generation) {
+                throw WatchSource.replaced();
+              }
+              return dispatcher.subscribe(
+                  target,
+                  generation,
+                  resolved.head,
+                  feed ->
+                      new Watcher(shared, feed, generation, resolved.cursor, needsLeader, release));
+            })
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                release.run();
+              }
+            });
+  }
+
+  private CompletableFuture<Resolved> resolve(
+      WatchStart start, long group, ReadOptions options, RequestContext context) {
+    TermIndex required = start.required().orElse(null);
+    if (required == null) {
+      return inspect(start, group, options, context);
+    }
+    // The position fixes the events, so the node only has to show that it is in contact with the
+    // leader. A recent confirmation suffices for that, which usually saves a round trip.
+    boolean eventual = options.getConsistency() == Consistency.EVENTUAL;
+    RequestContext bounded =
+        context.withDeadline(context.deadline().orEarlier(Deadline.after(leaderTimeout)));
+    return awaitPosition(required, bounded.deadline())
+        .thenCompose(
+            _ ->
+                eventual
+                    ? inspect(start, group, options, context)
+                    : inspect(start, group, WatchSource.RECENT, bounded)
+                        .exceptionally(
+                            failure -> {
+                              throw isStale(failure) ? noLeader(failure) : source.toError(failure);
+                            }));
+  }
+
+  private CompletableFuture<Resolved> inspect(
+      WatchStart start, long group, ReadOptions options, RequestContext context) {
+    return source
+        .reads()
+        .inspect(
+            options,
+            context,
+            view -> {
+              WatchCursor head = WatchStart.head(view, group);
+              return new Resolved(start.resolve(view, head), head);
+            });
+  }
+
+  /** Waits until this node has applied a position or a later term, and so can judge it. */
+  private CompletableFuture<Void> awaitPosition(TermIndex position, Deadline deadline) {
+    return source
+        .state()
+        .awaitApplied(position.index(), position.term())
+        .orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
+        .exceptionally(
+            failure -> {
+              throw ExceptionCauses.of(failure) instanceof TimeoutException
+                  ? WatchStart.behind(position, source.state().applied())
+                  : source.toError(failure);
+            });
+  }
+
+  private static boolean isStale(Throwable failure) {
+    return ExceptionCauses.of(failure) instanceof RequestException e
+        && (e.error().getCode() == ErrorCode.STALENESS_NOT_MET
+            || e.error().getCode() == ErrorCode.TIMEOUT);
+  }
+
+  private RequestException noLeader(Throwable failure) {
+    return RequestException.unavailable(
+        "this node may be missing changes, because it cannot confirm its state with the leader;"
+            + " resume the watch on another node, or use eventual consistency. Cause: "
+            + source.toError(failure).error().getMessage());
+  }
+
+  private void tick(List<Watcher> watchers) {
+    long now = System.nanoTime();
+    watchers.forEach(watcher -> watcher.tick(now));
+    loader.removeExpired();
+    if (leaderCheck.isDone() && nextLeaderCheck.isPast()) {
+      nextLeaderCheck = Deadline.after(LEADER_CHECK_INTERVAL);
+      checkLeader(watchers.stream().filter(Watcher::needsLeader).toList());
+    }
+  }
+
+  /** Ends the watches if this node is cut off, where they would otherwise only look idle. */
+  private void checkLeader(List<Watcher> watchers) {
+    if (watchers.isEmpty()) {
+      return;
+    }
+    leaderCheck =
+        source.reads().confirm(WatchSource.RECENT, RequestContext.internal(leaderTimeout));
+    NodeThreads.whenDone(
+        leaderCheck,
+        (_, failure) -> {
+          if (failure != null) {
+            RequestException error = noLeader(failure);
+            watchers.forEach(watcher -> watcher.fail(error));
+          }
+        });
+  }
+
+  /** Returns the number of watches that are open or being established. */
+  public int openWatches() {
+    return limiter.open();
+  }
+
+  /** Returns the number of watches that are sending a snapshot or reading older changes. */
+  public int catchingUp() {
+    return (int) dispatcher.watchers().stream().filter(Watcher::isCatchingUp).count();
+  }
+
+  /** Returns the number of events that consumers have taken. */
+  public long eventsSent() {
+    return stats.events.sum();
+  }
+
+  /** Returns the numbers of watches that were rejected or ended, by error code. */
+  public Map<String, LongSupplier> errors() {
+    return stats.errors();
+  }
+
+  /** Ends all watches with UNAVAILABLE, and rejects new ones. Idempotent. */
+  @Override
+  public void close() {
+    dispatcher.close();
+    loader.close();
+  }
+}

@@ -1,0 +1,197 @@
+package io.quorate.server.request.watch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.engine.StateView;
+import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.concurrent.NodeThreads;
+import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** One open watch, whose only state is its cursor. Thread-safe; never blocks. */
+final class Watcher implements WatchStream {
+  /** Slightly less than the promised second, because the dispatcher checks it periodically. */
+  private static final long PROGRESS_NANOS = Duration.ofMillis(850).toNanos();
+
+  /** The parts that the watchers of a node share. */
+  record Shared(
+      String nodeName,
+      WatchSource source,
+      WatchDispatcher dispatcher,
+      PageLoader loader,
+      WatchStats stats,
+      Duration snapshotPinTime) {}
+
+  private final Shared shared;
+  private final Feed feed;
+  private final long generation;
+  private final boolean needsLeader;
+  private final Runnable onClose;
+  private final SnapshotReader snapshot;
+  private final AtomicReference<@Nullable RequestException> failure = new AtomicReference<>();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile Runnable listener = () -> {};
+  private volatile boolean loading;
+  private volatile long lastResponseNanos = System.nanoTime();
+
+  /** The position of the last response or later. Written only by {@link #poll}. */
+  private volatile WatchCursor cursor;
+
+  @GuardedBy("this")
+  private boolean established;
+
+  Watcher(
+      Shared shared,
+      Feed feed,
+      long generation,
+      WatchCursor cursor,
+      boolean needsLeader,
+      Runnable onClose) {
+    this.shared = shared;
+    this.feed = feed;
+    this.generation = generation;
+    this.cursor = cursor;
+    this.needsLeader = needsLeader;
+    this.onClose = onClose;
+    this.snapshot =
+        new SnapshotReader(
+            feed.target, () -> shared.source.view(generation), shared.snapshotPinTime);
+  }
+
+  long generation() {
+    return generation;
+  }
+
+  /** Returns whether the watch must end if this node loses contact with the leader. */
+  boolean needsLeader() {
+    return needsLeader;
+  }
+
+  /** Returns whether the watch reads from disk, because it is behind or is sending a snapshot. */
+  boolean isCatchingUp() {
+    return !feed.covers(cursor);
+  }
+
+  @Override
+  public synchronized @Nullable WatchResponse poll() {
+    // Read the position first. If the watch ends, the position may belong to later watches.
+    WatchCursor dispatched = shared.dispatcher.dispatched();
+    RequestException error = failure.get();
+    if (error != null) {
+      throw error;
+    }
+    if (closed.get() || dispatched == null) {
+      return null;
+    }
+    WatchResponse response;
+    if (established) {
+      response = nextEvents(dispatched);
+    } else {
+      established = true;
+      response = Page.finish(WatchResponse.newBuilder().setNode(shared.nodeName), cursor);
+    }
+    long now = System.nanoTime();
+    if (response == null && now - lastResponseNanos >= PROGRESS_NANOS) {
+      response = Page.finish(WatchResponse.newBuilder(), cursor);
+    }
+    if (response != null) {
+      lastResponseNanos = now;
+      shared.stats.events.add(response.getEventsCount());
+    }
+    return response;
+  }
+
+  private @Nullable WatchResponse nextEvents(WatchCursor dispatched) {
+    while (true) {
+      Page recent = feed.read(cursor, dispatched);
+      Page page = recent != null ? recent : stored(cursor);
+      if (page == null) {
+        return null;
+      }
+      cursor = page.end();
+      if (recent != null || page.response() != null) {
+        return page.response();
+      }
+    }
+  }
+
+  /** Returns the page after a cursor if it has been read from disk, and otherwise requests it. */
+  private @Nullable Page stored(WatchCursor after) {
+    if (loading) {
+      return null;
+    }
+    boolean inSnapshot = after.snapshotKey() != null;
+    var key = new PageLoader.Key(generation, inSnapshot ? snapshot : feed.target, after);
+    Page page = shared.loader.find(key);
+    if (page == null) {
+      loading = true;
+      NodeThreads.whenDone(
+          shared.loader.load(key, () -> inSnapshot ? snapshot.read(after) : readChanges(after)),
+          (_, cause) -> {
+            if (cause != null) {
+              fail(shared.source.toError(cause));
+            }
+            loading = false;
+            signal();
+          });
+    }
+    return page;
+  }
+
+  private Page readChanges(WatchCursor after) {
+    try (StateView view = shared.source.view(generation)) {
+      return ChangeBatch.read(view, after).toPage(feed.target::matches, feed.target.keysOnly());
+    }
+  }
+
+  @Override
+  public void onAvailable(Runnable callback) {
+    listener = callback;
+  }
+
+  void signal() {
+    try {
+      listener.run();
+    } catch (RejectedExecutionException e) {
+      // The consumer's executor has shut down, so nothing will poll or close this watch.
+      close();
+    } catch (RuntimeException e) {
+      // A faulty consumer must not stop the thread that serves all watches.
+      fail(shared.source.toError(e));
+    }
+  }
+
+  /** Does the periodic work of this watch. */
+  void tick(long nowNanos) {
+    snapshot.releaseIfExpired();
+    if (nowNanos - lastResponseNanos >= PROGRESS_NANOS) {
+      signal();
+    }
+  }
+
+  /** Ends the watch. It counts toward the limits until its consumer closes it. */
+  void fail(RequestException error) {
+    if (!closed.get() && failure.compareAndSet(null, error)) {
+      shared.stats.count(error);
+      detach();
+      signal();
+    }
+  }
+
+  private void detach() {
+    shared.dispatcher.unsubscribe(feed, this);
+    snapshot.close();
+  }
+
+  @Override
+  public void close() {
+    if (closed.compareAndSet(false, true)) {
+      detach();
+      onClose.run();
+    }
+  }
+}

@@ -1,0 +1,563 @@
+package io.quorate.server.request.watch;
+
+import static io.quorate.server.request.watch.TestWatch.describe;
+import static io.quorate.server.request.watch.WatchedState.putOf;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cluster.TermHistory;
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.proto.v1.ConsistencyToken;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.WatchEvent;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.request.watch.WatchManager.Tuning;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class WatchManagerTest {
+  private static final Caller CLIENT = new Caller(Caller.Origin.CLIENT, "10.0.0.1:1");
+  private static final String PREFIX = "prefix: 'a/' ";
+  private static final String SNAPSHOT = "snapshot {} ";
+  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Tuning SMALL_BUFFER = new Tuning(16 << 10, LONG, LONG);
+  private static final long NEXT_EPOCH = TermHistory.TERMS_PER_EPOCH + 1;
+
+  private final CloseableStack resources = new CloseableStack();
+  @TempDir private Path directory;
+  private int nodes;
+
+  @AfterEach
+  void close() {
+    resources.close();
+  }
+
+  private WatchedState node() {
+    return node(Tuning.DEFAULT);
+  }
+
+  private WatchedState node(Tuning tuning) {
+    return resources.add(
+        new WatchedState(directory.resolve("n" + nodes++), WatchedState.LIMITS, tuning));
+  }
+
+  private static WatchRequest request(String text) {
+    return WatchedState.parse(text, WatchRequest.class);
+  }
+
+  private static String at(String cursor) {
+    return "cursor: '" + cursor + "' ";
+  }
+
+  private static WatchRequest after(ConsistencyToken token) {
+    return request(PREFIX).toBuilder().setAfter(token).build();
+  }
+
+  private TestWatch watch(WatchedState node, String request) {
+    return watch(node, request(request));
+  }
+
+  private TestWatch watch(WatchedState node, WatchRequest request) {
+    return resources.add(new TestWatch(node.watch(request, CLIENT).join()));
+  }
+
+  private static ErrorCode rejection(WatchedState node, String request) {
+    return rejection(node.watch(request(request), CLIENT), request);
+  }
+
+  private static ErrorCode rejection(CompletableFuture<WatchStream> opening) {
+    return rejection(opening, "the watch was accepted");
+  }
+
+  private static ErrorCode rejection(CompletableFuture<WatchStream> opening, String message) {
+    Throwable cause = assertThrows(CompletionException.class, opening::join, message).getCause();
+    return assertInstanceOf(RequestException.class, cause).error().getCode();
+  }
+
+  private static void putMany(WatchedState node, String prefix, int from, int to) {
+    node.apply(IntStream.range(from, to).mapToObj(i -> putOf(prefix + (10_000 + i), "v")).toList());
+  }
+
+  @Test
+  void eachTargetGetsItsOwnEventsAndTransactionBoundaries() {
+    WatchedState node = node();
+    node.put("a/old", "0");
+    TestWatch prefix = watch(node, PREFIX);
+    TestWatch key = watch(node, "key: 'a/1'");
+    TestWatch all = watch(node, "prefix: '' keys_only: true");
+    assertEquals("n1", prefix.first.getNode());
+
+    node.write(
+        "transaction { then { put { key: 'a/1' value: 'x' } } then { delete { key: 'a/old' } }"
+            + " then { put { key: 'b' value: 'y' } } }",
+        "put { key: 'a/10' value: 'z' }",
+        "delete { key: 'a/missing' }",
+        "lease_grant { ttl_ms: 5000 }");
+
+    List<WatchEvent> events = prefix.events(3);
+    assertEquals(List.of("PUT a/1=x", "DELETE a/old;", "PUT a/10=z;"), describe(events));
+    assertEquals(prefix.first.getRevision() + 1, events.get(0).getRevision());
+    assertEquals(events.get(0).getRevision(), events.get(1).getRevision());
+    assertEquals(events.get(0).getRevision() + 1, events.get(2).getRevision());
+    key.expect("PUT a/1=x;");
+    all.expect("PUT a/1", "DELETE a/old", "PUT b;", "PUT a/10;");
+    assertEquals(events, watch(node, PREFIX + at(prefix.first.getCursor())).events(3));
+  }
+
+  @Test
+  void anExpiryIsDistinguishedFromADeleteAndARevokedLease() {
+    WatchedState node = node();
+    node.write(
+        "lease_grant { lease_id: 1 ttl_ms: 1000 }",
+        "lease_grant { lease_id: 2 ttl_ms: 60000 }",
+        "put { key: 'a/leased' lease_id: 1 }",
+        "put { key: 'a/revoked' lease_id: 2 }",
+        "put { key: 'a/ttl' ttl_ms: 10 }");
+    TestWatch watch = watch(node, PREFIX);
+    node.timeMs += 2_000;
+    node.apply(new Command.ExpireLeases(10));
+    node.write("lease_revoke { lease_id: 2 }", "put { key: 'a/ttl' value: 'new' }");
+    watch.expect("EXPIRE a/leased;", "DELETE a/revoked;", "EXPIRE a/ttl;", "PUT a/ttl=new;");
+  }
+
+  @Test
+  void aCollectionWatchSeesDocumentsWithoutVectorsAndTheDrop() {
+    WatchedState node = node();
+    TestWatch watch = watch(node, "collection: 'docs'");
+    String document = "documents { id: 'd' vector: 1 metadata { fields { name: 'n' value { text: 'x' } } } }";
+    node.write(
+        "create_collection { collection { name: 'docs' dimension: 1 } }",
+        "create_collection { collection { name: 'other' dimension: 1 } }",
+        "put { key: 'docs' }",
+        "put_documents { collection: 'other' " + document + " }",
+        "put_documents { collection: 'docs' " + document + " }",
+        "put_documents { collection: 'docs' " + document + " }");
+    var stored = watch.events(2).getLast().getDocument();
+    assertTrue(stored.getVectorOmitted(), "writing the document back must not erase its vector");
+    assertEquals(
+        stored, watch(node, SNAPSHOT + "collection: 'docs'").snapshot().getFirst().getDocument());
+
+    node.write("delete_documents { collection: 'docs' ids: 'd' }", "drop_collection { name: 'docs' }");
+    watch.expect("DELETE d;", "DROP ;");
+    assertEquals(List.of(), watch(node, SNAPSHOT + "collection: 'docs'").snapshot());
+  }
+
+  @Test
+  void changesFromBeforeRevisionsReportTheirIndex() {
+    WatchedState node = node();
+    node.version = Entry.REVISIONS - 1;
+    TestWatch watch = watch(node, PREFIX);
+    long index = node.apply(putOf("a/1", "x"), putOf("a/2", "y")).getIndex();
+    for (WatchEvent event : watch.events(2)) {
+      assertEquals(index, event.getRevision());
+      assertEquals(index, event.getKv().getCreateRevision());
+      assertTrue(event.getLastInTransaction());
+    }
+  }
+
+  @Test
+  void progressMarksMoveTheCursorOfAnIdleWatchPastOtherChanges() {
+    WatchedState node = node();
+    node.retain(1_000, Long.MAX_VALUE);
+    TestWatch idle = watch(node, PREFIX);
+    TestWatch other = watch(node, "prefix: 'b/'");
+    long revision = 0;
+    for (int i = 0; i < 2_000; i += 100) {
+      putMany(node, "b/", i, i + 100);
+      revision = other.events(100).getLast().getRevision();
+    }
+    WatchResponse mark = idle.next();
+    while (mark.getRevision() != revision) {
+      mark = idle.next();
+    }
+    node.put("a/1", "x");
+    watch(node, PREFIX + at(mark.getCursor())).expect("PUT a/1=x;");
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, PREFIX + at(idle.first.getCursor())));
+  }
+
+  @Test
+  void aLargeTransactionIsSplitAndResumesAtEveryEvent() {
+    WatchedState node = node();
+    putMany(node, "a/", 0, 1_000);
+    TestWatch watch = watch(node, PREFIX);
+    node.write("delete_range { start: 'a/' end: 'a0' limit: 1000 }");
+
+    List<WatchEvent> events = new ArrayList<>(watch.next().getEventsList());
+    assertTrue(events.size() < 1_000);
+    events.addAll(watch.events(1_000 - events.size()));
+    assertEquals(List.of(events.getLast()), events.stream().filter(WatchEvent::getLastInTransaction).toList());
+    for (int i : new int[] {0, 23, 24, 500, 998}) {
+      assertEquals(
+          events.subList(i + 1, 1_000),
+          watch(node, PREFIX + at(events.get(i).getCursor())).events(999 - i));
+    }
+  }
+
+  @Test
+  void aSlowConsumerCatchesUpFromTheLogAndRejoinsTheFeed() {
+    WatchedState node = node(SMALL_BUFFER);
+    TestWatch fast = watch(node, PREFIX);
+    TestWatch slow = watch(node, PREFIX);
+    var expected = new ArrayList<WatchEvent>();
+    for (int i = 0; i < 3_000; i += 10) {
+      putMany(node, "a/", i, i + 10);
+      node.put("b", "other");
+      expected.addAll(fast.events(10));
+    }
+    assertEquals(1, node.watches.catchingUp());
+    assertTrue(node.engine.openViews() <= 2, "only the dispatcher and its leader check open views");
+
+    assertEquals(expected, slow.events(3_000));
+    node.put("a/last", "x");
+    slow.expect("PUT a/last=x;");
+    assertEquals(0, node.watches.catchingUp());
+  }
+
+  @Test
+  void trimmedChangesAreNeverSkipped() {
+    WatchedState node = node(SMALL_BUFFER);
+    node.retain(1_000, Long.MAX_VALUE);
+    TestWatch slow = watch(node, PREFIX);
+    TestWatch fast = watch(node, PREFIX);
+    var events = new ArrayList<WatchEvent>();
+    for (int i = 0; i < 1_500; i += 20) {
+      putMany(node, "a/", i, i + 20);
+      events.addAll(fast.events(20));
+    }
+    assertEquals(ErrorCode.CURSOR_EXPIRED, slow.failure().getCode());
+
+    // Event n has the counter n + 1, so this is the last event that was trimmed.
+    int border = (int) node.engine.stats().firstChange() - 2;
+    assertEquals(
+        events.subList(border + 1, 1_500),
+        watch(node, PREFIX + at(events.get(border).getCursor())).events(1_499 - border));
+    assertEquals(
+        ErrorCode.CURSOR_EXPIRED, rejection(node, PREFIX + at(events.get(border - 1).getCursor())));
+  }
+
+  @Test
+  void anEntryThatIsTrimmedAtOnceEndsItsWatches() {
+    WatchedState node = node();
+    node.retain(1, Long.MAX_VALUE);
+    TestWatch watch = watch(node, PREFIX);
+    putMany(node, "a/", 0, 2);
+    assertEquals(ErrorCode.CURSOR_EXPIRED, watch.failure().getCode());
+
+    TestWatch later = watch(node, PREFIX);
+    node.put("a/1", "x");
+    later.expect("PUT a/1=x;");
+  }
+
+  @Test
+  void aQuietClusterResumesAfterAllOfItsChangesHaveAgedOut() {
+    WatchedState node = node();
+    node.retain(1_000, 60_000);
+    ConsistencyToken beforeLast = node.put("a/1", "x");
+    ConsistencyToken atLast = node.put("a/2", "y");
+    String cursor = watch(node, PREFIX).first.getCursor();
+    node.timeMs += 120_000;
+    node.apply(new Command.Noop());
+    assertEquals(3, node.engine.stats().firstChange(), "the change log is empty");
+    assertEquals(cursor, watch(node, PREFIX).first.getCursor());
+
+    node.put("a/3", "z");
+    watch(node, PREFIX + at(cursor)).expect("PUT a/3=z;");
+    watch(node, after(atLast)).expect("PUT a/3=z;");
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node.watch(after(beforeLast), CLIENT)));
+  }
+
+  @Test
+  void aWatchStartsAfterEveryToken() {
+    WatchedState node = node();
+    var tokens = new ArrayList<ConsistencyToken>();
+    for (int i = 0; i < 40; i++) {
+      tokens.add(node.apply(putOf("a/" + i, "x"), putOf("b", "y")));
+    }
+    node.put("a/40", "x");
+    for (int i = 0; i < 40; i++) {
+      TestWatch watch = watch(node, after(tokens.get(i)));
+      WatchEvent next = watch.events(40 - i).getFirst();
+      assertEquals("PUT a/" + (i + 1) + "=x;", describe(next));
+      assertEquals(next.getRevision() - 1, watch.first.getRevision());
+    }
+  }
+
+  @Test
+  void badRequestsAndForeignCursorsGetTypedErrors() {
+    WatchedState node = node();
+    ConsistencyToken token = node.put("a/1", "x");
+    String cursor = watch(node, PREFIX).first.getCursor();
+    String changed = cursor.substring(0, 20) + (cursor.charAt(20) == 'A' ? 'B' : 'A') + cursor.substring(21);
+    for (String bad : List.of("", "17", "not a cursor", cursor.substring(0, 24), cursor + "AAAA", changed)) {
+      assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, PREFIX + at(bad)), bad);
+    }
+    String inSnapshot = watch(node, PREFIX + SNAPSHOT).snapshot().getFirst().getCursor();
+    for (String bad :
+        List.of("", "key: ''", "collection: 'a b'", PREFIX + "after {}", "prefix: 'b/' " + at(inSnapshot))) {
+      assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, bad), bad);
+    }
+    assertEquals(ErrorCode.TOO_LARGE, rejection(node, "prefix: '" + "k".repeat(4_097) + "'"));
+
+    WatchedState other = node();
+    other.groupId = "11111111-2222-4333-8444-555555555555";
+    other.put("a/1", "x");
+    assertEquals(ErrorCode.WRONG_CLUSTER, rejection(other, PREFIX + at(cursor)));
+    assertEquals(ErrorCode.WRONG_CLUSTER, rejection(other.watch(after(token), CLIENT)));
+    assertEquals(0, other.watches.openWatches());
+  }
+
+  @Test
+  void aCursorAheadOfTheNodeWaitsUntilItCanBeJudged() {
+    WatchedState leader = node();
+    TestWatch origin = watch(leader, PREFIX);
+    leader.put("a/1", "x");
+    leader.put("a/2", "y");
+    List<WatchEvent> events = origin.events(2);
+    String request = PREFIX + at(events.getFirst().getCursor());
+
+    WatchedState follower = node();
+    CompletableFuture<WatchStream> opening = follower.watch(request(request), CLIENT);
+    assertFalse(opening.isDone());
+    follower.put("a/1", "x");
+    follower.put("a/2", "y");
+    assertEquals(events.subList(1, 2), resources.add(new TestWatch(opening.join())).events(1));
+
+    WatchedState stuck = node(new Tuning(1 << 20, LONG, Duration.ofMillis(50)));
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(stuck, request));
+  }
+
+  @Test
+  void aCursorOfADiscardedHistoryIsRolledBack() {
+    WatchedState oldPrimary = node();
+    TestWatch watch = watch(oldPrimary, PREFIX);
+    oldPrimary.put("a/kept", "x");
+    oldPrimary.apply(new Command.Noop());
+    oldPrimary.apply(new Command.Noop());
+    ConsistencyToken lostToken = oldPrimary.put("a/lost", "x");
+    List<WatchEvent> events = watch.events(2);
+    String lost = PREFIX + at(events.getLast().getCursor());
+
+    WatchedState promoted = node();
+    promoted.put("a/kept", "x");
+    CompletableFuture<WatchStream> waiting = promoted.watch(request(lost), CLIENT);
+    promoted.term = NEXT_EPOCH;
+    promoted.put("a/new", "1");
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(waiting));
+
+    // The new history now reuses both the index and the counter of the lost write.
+    promoted.apply(new Command.Noop());
+    promoted.put("a/new", "2");
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(promoted, lost));
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(promoted.watch(after(lostToken), CLIENT)));
+
+    TestWatch unaffected = watch(promoted, PREFIX + at(events.getFirst().getCursor()));
+    String current = unaffected.events(2).getFirst().getCursor();
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(oldPrimary, PREFIX + at(current)), "it is outdated");
+  }
+
+  @Test
+  void historiesThatShareTermsAreToldApart() {
+    WatchedState one = node();
+    WatchedState two = node();
+    two.wallOffsetMs = 7;
+    TestWatch watch = watch(one, PREFIX);
+    one.put("a/1", "one");
+    two.put("a/1", "two");
+    String request = PREFIX + at(watch.events(1).getFirst().getCursor());
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(two, request));
+    two.put("a/2", "two");
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(two, request));
+  }
+
+  @Test
+  void aSnapshotShowsOneRevisionAndIsFollowedByLaterChanges() {
+    WatchedState node = node();
+    putMany(node, "a/", 0, 1_000);
+    node.put("b", "outside");
+    TestWatch watch = watch(node, PREFIX + SNAPSHOT);
+    List<WatchEvent> events = new ArrayList<>();
+    while (events.isEmpty()) {
+      events.addAll(watch.next().getEventsList());
+    }
+    node.write("delete { key: 'a/10000' }", "put { key: 'a/10999' value: 'new' }");
+
+    events.addAll(watch.snapshot());
+    assertEquals(1_000, events.size());
+    assertTrue(events.stream().allMatch(WatchEvent::getSnapshot));
+    assertEquals("PUT a/10999=v;", describe(events.getLast()));
+    watch.expect("DELETE a/10000;", "PUT a/10999=new;");
+    assertEquals(List.of("PUT a/10999=new;"), describe(watch(node, SNAPSHOT + "key: 'a/10999'").snapshot()));
+    assertEquals(List.of(), watch(node, SNAPSHOT + "key: 'a/1099'").snapshot());
+  }
+
+  @Test
+  void aStalledSnapshotReleasesItsViewAndStillCompletes() {
+    WatchedState node = node(new Tuning(1 << 20, Duration.ofMillis(200), LONG));
+    putMany(node, "a/", 0, 1_000);
+    TestWatch watch = watch(node, PREFIX + SNAPSHOT);
+    List<WatchEvent> events = new ArrayList<>();
+    while (events.isEmpty()) {
+      events.addAll(watch.next().getEventsList());
+    }
+    await().until(() -> node.engine.openViews() == 0);
+    node.write("delete { key: 'a/10000' }", "put { key: 'a/10999' value: 'new' }");
+
+    List<WatchEvent> rest = watch.snapshot();
+    assertEquals("DELETE a/10000;", describe(rest.getFirst()));
+    assertEquals("PUT a/10999=new;", describe(rest.getLast()));
+    assertEquals(1_001, events.size() + rest.size());
+  }
+
+  @Test
+  void aSnapshotOfKeysResumesAtEveryEventUnderWrites() {
+    resumeAtEveryEvent(PREFIX, "put { key: 'a/%s' }", "delete { key: 'a/%s' }");
+  }
+
+  @Test
+  void aSnapshotOfDocumentsResumesAtEveryEventUnderWrites() {
+    resumeAtEveryEvent(
+        "collection: 'docs' ",
+        "put_documents { collection: 'docs' documents { id: '%s' } }",
+        "delete_documents { collection: 'docs' ids: '%s' }");
+  }
+
+  /** Takes one event from each stream, and checks that no write is missed or repeated. */
+  private void resumeAtEveryEvent(String target, String put, String delete) {
+    long seed = Long.getLong("seed", System.nanoTime());
+    System.out.println("seed " + seed);
+    var random = new Random(seed);
+    WatchedState node = node();
+    node.write("create_collection { collection { name: 'docs' } }");
+    node.write(IntStream.range(0, 100).mapToObj(i -> put.formatted(2 * i)).toArray(String[]::new));
+
+    Map<String, Long> copy = new TreeMap<>();
+    Map<String, Long> versions = new HashMap<>();
+    String start = SNAPSHOT;
+    while (true) {
+      WatchResponse response;
+      try (var watch = new TestWatch(node.watch(request(target + start), CLIENT).join())) {
+        if (random.nextBoolean()) {
+          node.write((random.nextInt(3) == 0 ? delete : put).formatted(random.nextInt(200)));
+        }
+        do {
+          response = watch.next();
+        } while (response.getEventsCount() == 0 && !response.getSnapshotComplete());
+        if (response.getSnapshotComplete()) {
+          start = at(response.getCursor());
+          break;
+        }
+      }
+      applyTo(copy, versions, response.getEvents(0));
+      start = at(response.getEvents(0).getCursor());
+    }
+    node.write(put.formatted("end"));
+    TestWatch rest = watch(node, target + start);
+    while (!copy.containsKey("end") && !copy.containsKey("a/end")) {
+      rest.next().getEventsList().forEach(event -> applyTo(copy, versions, event));
+    }
+    Map<String, Long> expected = new TreeMap<>();
+    watch(node, target + SNAPSHOT).snapshot().forEach(it -> expected.put(name(it), it.getRevision()));
+    assertEquals(expected, copy);
+  }
+
+  private static String name(WatchEvent event) {
+    return event.hasKv() ? event.getKv().getKey().toStringUtf8() : event.getDocument().getId();
+  }
+
+  private static void applyTo(Map<String, Long> copy, Map<String, Long> versions, WatchEvent event) {
+    String name = name(event);
+    long version = event.hasKv() ? event.getKv().getVersion() : event.getDocument().getVersion();
+    if (event.getType() == WatchEvent.Type.DELETE) {
+      assertNotEquals(null, copy.remove(name), name + " was deleted twice");
+      assertEquals(versions.remove(name), version);
+      return;
+    }
+    assertFalse(event.getSnapshot() && copy.containsKey(name), name + " is a duplicate");
+    Long previous = versions.put(name, version);
+    assertTrue(previous == null || previous + 1 == version, name + " skipped or repeated a version");
+    copy.put(name, event.getRevision());
+  }
+
+  @Test
+  void aNodeWithoutALeaderEndsAllButEventualWatches() {
+    WatchedState node = node();
+    TestWatch linearizable = watch(node, PREFIX);
+    TestWatch eventual = watch(node, PREFIX + "options { consistency: EVENTUAL }");
+    node.hasLeader = false;
+    assertEquals(ErrorCode.UNAVAILABLE, linearizable.failure().getCode());
+    String resume = PREFIX + at(linearizable.first.getCursor());
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(node, resume));
+    node.put("a/1", "x");
+    eventual.expect("PUT a/1=x;");
+    watch(node, resume + "options { consistency: EVENTUAL }").expect("PUT a/1=x;");
+  }
+
+  @Test
+  void watchesEndWhenTheStateIsReplacedOrTheNodeHaltsOrStops() {
+    WatchedState node = node();
+    TestWatch replaced = watch(node, PREFIX);
+    node.state.onClosed();
+    node.state.onOpened(node.engine);
+    assertEquals(ErrorCode.UNAVAILABLE, replaced.failure().getCode());
+    TestWatch halted = watch(node, PREFIX + at(replaced.first.getCursor()));
+    node.state.retire("it was removed");
+    assertEquals(ErrorCode.UNAVAILABLE, halted.failure().getCode());
+
+    WatchedState stopping = node();
+    TestWatch stopped = watch(stopping, PREFIX);
+    stopping.watches.close();
+    assertEquals(ErrorCode.UNAVAILABLE, stopped.failure().getCode());
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(stopping, PREFIX));
+  }
+
+  @Test
+  void limitsApplyToEachConnectionEachClientAndTheNode() {
+    WatchedState node =
+        resources.add(new WatchedState(directory, new NodeConfig.Watch(1, 2, 4), Tuning.DEFAULT));
+    WatchRequest request = request(PREFIX);
+    WatchStream first = node.watch(request, from("10.0.0.1:1")).join();
+    assertEquals(ErrorCode.OVERLOADED, rejection(node.watch(request, from("10.0.0.1:1"))));
+    resources.add(node.watch(request, from("10.0.0.1:2")).join());
+    assertEquals(ErrorCode.OVERLOADED, rejection(node.watch(request, from("10.0.0.1:3"))));
+    var user = new Principal("alice", "", "", true);
+    resources.add(node.watch(request, from("10.0.0.1:3").authorizedAs(user)).join());
+    resources.add(node.watch(request, from("10.0.0.2:1")).join());
+    assertEquals(ErrorCode.OVERLOADED, rejection(node.watch(request, from("10.0.0.3:1"))));
+
+    first.close();
+    first.close();
+    assertEquals(3, node.watches.openWatches());
+    resources.add(node.watch(request, from("10.0.0.1:1")).join());
+  }
+
+  private static Caller from(String address) {
+    return new Caller(Caller.Origin.CLIENT, address);
+  }
+}
