@@ -148,7 +148,8 @@ class FileReplicaTest {
     assertContains(String.valueOf(refused.getMessage()), "consistency(Consistency.EVENTUAL)");
     assertThrows(UnsafeOperationException.class, () -> replica.client().kv().put("k", "v"));
     var watch = replica.client().kv().withTimeout(Duration.ofSeconds(1)).watch("k");
-    assertContains(assertThrows(QuorateException.class, watch::open).toString(), "does not follow changes");
+    assertContains(
+        assertThrows(QuorateException.class, watch::open).toString(), "does not follow changes");
 
     Kv reads = replica.client().kv().withConsistency(Consistency.EVENTUAL);
     var done = new AtomicBoolean();

@@ -64,12 +64,18 @@ public final class ChangeLog {
   private record Segment(long first, long count, long bytes, long lastTimeMs, ChangePosition last) {
     static Segment decode(long first, Bytes stored, ChangePosition bound) {
       ByteBuffer buffer = ByteBuffer.wrap(stored.array());
-      return new Segment(first, buffer.getLong(), buffer.getLong(), buffer.getLong(), ChangePosition.read(buffer, bound));
+      return new Segment(
+          first,
+          buffer.getLong(),
+          buffer.getLong(),
+          buffer.getLong(),
+          ChangePosition.read(buffer, bound));
     }
 
     Bytes encode() {
       ByteBuffer buffer = ByteBuffer.allocate(24 + ChangePosition.BYTES);
-      return Bytes.wrap(last.writeTo(buffer.putLong(count).putLong(bytes).putLong(lastTimeMs)).array());
+      return Bytes.wrap(
+          last.writeTo(buffer.putLong(count).putLong(bytes).putLong(lastTimeMs)).array());
     }
   }
 
@@ -154,7 +160,8 @@ public final class ChangeLog {
     state.scanPrefix(
         ColumnFamily.META,
         Keyspace.CHANGE_SEGMENTS,
-        (key, value) -> log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes(), bound)));
+        (key, value) ->
+            log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes(), bound)));
     return log;
   }
 

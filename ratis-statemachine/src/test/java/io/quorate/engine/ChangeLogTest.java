@@ -292,8 +292,12 @@ class ChangeLogTest extends EngineFixture {
             batch.put(ColumnFamily.META, key, value.head(24));
             return true;
           });
-      Bytes counters = Objects.requireNonNull(store.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY));
-      batch.put(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY, Bytes.wrap(Arrays.copyOf(counters.array(), 56)));
+      Bytes counters =
+          Objects.requireNonNull(store.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY));
+      batch.put(
+          ColumnFamily.META,
+          Keyspace.CHANGE_LOG_KEY,
+          Bytes.wrap(Arrays.copyOf(counters.array(), 56)));
       store.write(batch);
       store.flush();
     }

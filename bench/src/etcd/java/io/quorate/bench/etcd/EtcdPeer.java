@@ -11,7 +11,11 @@ import io.quorate.bench.etcd.api.StatusRequest;
 import io.quorate.bench.etcd.api.StatusResponse;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.OperationType;
+import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.bench.measurement.WatchLoad;
+import io.quorate.bench.measurement.Workload;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
 import io.quorate.bench.peers.ServerProcesses;
@@ -51,7 +55,15 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
   }
 
   @Override
+  public boolean offers(Workload workload) {
+    return true;
+  }
+
+  @Override
   public Optional<String> meaning(BenchmarkCase row) {
+    if (row.workload() == Workload.WATCH) {
+      return Optional.of("Put and Watch at the leader; one stream per connection of watchers");
+    }
     var description =
         switch (row.work()) {
           case PUT -> "Put at the leader";
@@ -156,6 +168,14 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
             .map(channel -> new EtcdTarget(KVGrpc.newStub(channel), serializable))
             .toList();
     return new ClientPool(targets, () -> channels.forEach(ManagedChannel::shutdownNow));
+  }
+
+  @Override
+  public LoadDriver loadDriver(BenchmarkCase row) {
+    return switch (row.workload()) {
+      case KEYS -> new StandardLoad(clients(row), row);
+      case WATCH -> new WatchLoad(clients(row), new EtcdWatchers(() -> open(leader)), row);
+    };
   }
 
   private List<String> addresses(OperationType work) {

@@ -3,6 +3,7 @@ package io.quorate.bench.compare;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.PairedBenchmark;
+import io.quorate.bench.measurement.Workload;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -48,7 +49,7 @@ record CompareOptions(
       }
       var value = rest.hasNext() ? rest.next() : "";
       switch (name) {
-        case "--rows" -> rows = BenchArguments.rows(value);
+        case "--rows" -> rows = rows(value);
         case "--rounds" -> rounds = BenchArguments.rounds(value);
         case "--seconds" -> seconds = BenchArguments.seconds(value);
         case "--warm-up" -> warmUp = BenchArguments.warmUp(value);
@@ -89,5 +90,15 @@ record CompareOptions(
     if (percent.matches()) return Double.parseDouble(percent.group(1));
     throw new IllegalArgumentException(
         "--loss must be a percentage that is at least 0 and less than 100; got \"" + value + "\"");
+  }
+
+  private static List<BenchmarkCase> rows(String value) {
+    var rows = BenchArguments.rows(value);
+    for (var row : rows) {
+      if (row.workload() != Workload.KEYS) {
+        throw new IllegalArgumentException("only bench/peers can measure the row " + row);
+      }
+    }
+    return rows;
   }
 }

@@ -19,8 +19,11 @@ public enum BenchmarkCase {
   GET_LEASE_256(OperationType.GET_LEASE, 256),
   GET_LEASE_1(OperationType.GET_LEASE, 1),
   GET_FOLLOWER_256(OperationType.GET_FOLLOWER, 256),
-  GET_EVENTUAL_256(OperationType.GET_EVENTUAL, 256);
+  GET_EVENTUAL_256(OperationType.GET_EVENTUAL, 256),
+  /** Puts by 16 callers under a prefix that has 1,000 watchers. */
+  WATCH_1000(Workload.WATCH, OperationType.PUT, 16, false);
 
+  private final Workload workload;
   private final OperationType work;
   private final int callers;
   private final boolean separate;
@@ -30,6 +33,11 @@ public enum BenchmarkCase {
   }
 
   BenchmarkCase(OperationType work, int callers, boolean separate) {
+    this(Workload.KEYS, work, callers, separate);
+  }
+
+  BenchmarkCase(Workload workload, OperationType work, int callers, boolean separate) {
+    this.workload = workload;
     this.work = work;
     this.callers = callers;
     this.separate = separate;
@@ -53,6 +61,10 @@ public enum BenchmarkCase {
 
   public static List<BenchmarkCase> all() {
     return List.of(values());
+  }
+
+  public Workload workload() {
+    return workload;
   }
 
   public OperationType work() {

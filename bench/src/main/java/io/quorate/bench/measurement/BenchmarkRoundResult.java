@@ -31,14 +31,25 @@ public record BenchmarkRoundResult(
     implements Serializable {
 
   static BenchmarkRoundResult of(int number, LoadReport report, CpuTimes cpu) {
-    var operations = report.operations();
+    return of(
+        number,
+        report,
+        cpu,
+        report.operations(),
+        report.latency().map(LatencySummary::p50).orElse(0L),
+        report.latency().map(LatencySummary::p99).orElse(0L));
+  }
+
+  /** Creates the result of a round that counts other operations than the report's requests. */
+  static BenchmarkRoundResult of(
+      int number, LoadReport report, CpuTimes cpu, long operations, long p50Nanos, long p99Nanos) {
     var nanos = report.seconds() * 1e9;
     return new BenchmarkRoundResult(
         number,
         report.seconds(),
-        report.opsPerSecond(),
-        report.latency().map(LatencySummary::p50).orElse(0L) / 1e3,
-        report.latency().map(LatencySummary::p99).orElse(0L) / 1e3,
+        operations / report.seconds(),
+        p50Nanos / 1e3,
+        p99Nanos / 1e3,
         report.errors(),
         cpu.servers() / 1e3 / operations,
         cpu.client() / 1e3 / operations,

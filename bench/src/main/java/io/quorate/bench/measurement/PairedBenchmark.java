@@ -4,7 +4,7 @@ import io.quorate.harness.load.OperationKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +20,14 @@ public final class PairedBenchmark {
    */
   private static final int CLIENT_WARM_UP_SECONDS = 45;
 
+  /** Identifies the benchmark cases that run the same code, and so share a warm-up. */
+  private record WarmUp(Workload workload, OperationKind kind) {}
+
   private final BenchmarkedStore first;
   private final BenchmarkedStore second;
   private final Durations durations;
-  private final Set<OperationKind> warm = EnumSet.noneOf(OperationKind.class);
-  private final Set<OperationKind> firstIsWarm;
+  private final Set<WarmUp> warm = new HashSet<>();
+  private final Set<WarmUp> firstIsWarm;
 
   /**
    * The number and duration of the measurements.
@@ -38,14 +41,14 @@ public final class PairedBenchmark {
 
   /** Creates a runner for two stores that were started with {@link #start}. */
   public PairedBenchmark(BenchmarkedStore first, BenchmarkedStore second, Durations durations) {
-    this(first, second, durations, EnumSet.noneOf(OperationKind.class));
+    this(first, second, durations, new HashSet<>());
   }
 
   private PairedBenchmark(
       BenchmarkedStore first,
       BenchmarkedStore second,
       Durations durations,
-      Set<OperationKind> firstIsWarm) {
+      Set<WarmUp> firstIsWarm) {
     this.firstIsWarm = firstIsWarm;
     this.first = first;
     this.second = second;
@@ -124,13 +127,13 @@ public final class PairedBenchmark {
   }
 
   /**
-   * Warms up both stores, once for puts and once for gets, so that the measured code is
-   * JIT-compiled.
+   * Warms up both stores for the first case of its kind, so that the measured code is JIT-compiled.
    */
   private void warmUp(BenchmarkCase row, LoadDriver firstDriver, LoadDriver secondDriver)
       throws IOException, InterruptedException {
-    if (!warm.add(row.work().kind()) || durations.warmUp() == 0) return;
-    if (firstIsWarm.add(row.work().kind())) warmUp(row, firstDriver, first, second);
+    var code = new WarmUp(row.workload(), row.work().kind());
+    if (!warm.add(code) || durations.warmUp() == 0) return;
+    if (firstIsWarm.add(code)) warmUp(row, firstDriver, first, second);
     warmUp(row, secondDriver, second, first);
   }
 

@@ -5,6 +5,7 @@ import io.quorate.bench.measurement.BenchmarkedStore;
 import io.quorate.bench.measurement.ClientPool;
 import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.bench.measurement.Workload;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.util.Optional;
@@ -20,6 +21,11 @@ public interface Peer extends BenchmarkedStore {
    */
   default boolean replicate(ReplicationMode mode) {
     return mode == ReplicationMode.CONSENSUS;
+  }
+
+  /** Returns whether this adapter implements the benchmark cases of a workload. */
+  default boolean offers(Workload workload) {
+    return workload == Workload.KEYS;
   }
 
   /**

@@ -3,7 +3,11 @@ package io.quorate.bench.peers;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.ClientPool;
 import io.quorate.bench.measurement.JitCompilers;
+import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.QuorateClients;
+import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.bench.measurement.WatchLoad;
+import io.quorate.bench.measurement.Workload;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.server.config.ReplicationMode;
@@ -72,7 +76,24 @@ final class QuoratePeer implements Peer {
 
   @Override
   public ClientPool clients(BenchmarkCase row) {
-    return QuorateClients.open(running().nodes().stream().map(ClusterNode::address).toList(), row);
+    return QuorateClients.open(endpoints(), row);
+  }
+
+  @Override
+  public boolean offers(Workload workload) {
+    return true;
+  }
+
+  @Override
+  public LoadDriver loadDriver(BenchmarkCase row) {
+    return switch (row.workload()) {
+      case KEYS -> new StandardLoad(clients(row), row);
+      case WATCH -> new WatchLoad(clients(row), new QuorateWatchers(endpoints()), row);
+    };
+  }
+
+  private List<String> endpoints() {
+    return running().nodes().stream().map(ClusterNode::address).toList();
   }
 
   @Override

@@ -93,7 +93,9 @@ final class StoreComparisonRunner implements AutoCloseable {
   private StoreComparisonResult compare(PairedBenchmark runner, Peer peer, BenchmarkCase row)
       throws InterruptedException {
     var meaning = peer.meaning(row);
-    if (meaning.isEmpty()) return new NotOffered(peer.name(), mode, row);
+    if (!peer.offers(row.workload()) || meaning.isEmpty()) {
+      return new NotOffered(peer.name(), mode, row);
+    }
     var term = quorate.term();
     var measured = runner.measure(row);
     var failure = measured.failure();

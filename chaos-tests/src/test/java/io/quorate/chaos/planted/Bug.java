@@ -50,19 +50,19 @@ public enum Bug {
       case SLEEPING_LEASE -> delegate.withReads(new SleepingLease(delegate.reads()));
       case EARLY_ACKNOWLEDGEMENT ->
           delegate.withWrites(new EarlyAcknowledgement(delegate.writes()));
-      case FORGOTTEN_SESSIONS ->
-          delegate.withWrites(new ForgottenSessions(delegate.writes()));
+      case FORGOTTEN_SESSIONS -> delegate.withWrites(new ForgottenSessions(delegate.writes()));
       case UNPINNED_PAGES ->
           delegate.withReads(new ReadBugInjector(delegate.reads(), ReadBugInjector::unpinned));
       case TORN_READS -> delegate.withReads(new TornReads(delegate.reads()));
       case IGNORED_TOKENS ->
           delegate.withReads(new ReadBugInjector(delegate.reads(), ReadBugInjector::withoutToken));
-      case CLAIMED_FRESHNESS ->
-          delegate.withReads(new ClaimedFreshness(delegate.reads()));
+      case CLAIMED_FRESHNESS -> delegate.withReads(new ClaimedFreshness(delegate.reads()));
       case DROPPED_COMPARES ->
-          delegate.withWrites(new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutCompares));
+          delegate.withWrites(
+              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutCompares));
       case DROPPED_PRECONDITIONS ->
-          delegate.withWrites(new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutPrecondition));
+          delegate.withWrites(
+              new WriteBugInjector(delegate.writes(), WriteBugInjector::withoutPrecondition));
       case FAILED_START -> throw new IllegalStateException("planted");
     };
   }

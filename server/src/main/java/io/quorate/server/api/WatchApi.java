@@ -23,8 +23,8 @@ public interface WatchApi {
     /**
      * Returns the next response, or null if there is none yet. The first response has no events,
      * and an idle stream has a progress mark every second. Call this method only when the consumer
-     * can accept a response, and from one thread at a time. It never blocks, because
-     * older changes and snapshots are read from disk in the background.
+     * can accept a response, and from one thread at a time. It never blocks, because older changes
+     * and snapshots are read from disk in the background.
      *
      * @throws RequestException if the watch has failed; the caller must still close it
      */

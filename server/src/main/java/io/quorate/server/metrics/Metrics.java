@@ -333,11 +333,18 @@ public final class Metrics implements AutoCloseable {
    * @param errors the numbers of watches that were rejected or ended, by error code
    */
   public void watches(
-      IntSupplier open, IntSupplier catchingUp, LongSupplier events, Map<String, LongSupplier> errors) {
-    gauge("quorate.watches.open", "Open watches, including one for each lock that has waiters", open::getAsInt);
+      IntSupplier open,
+      IntSupplier catchingUp,
+      LongSupplier events,
+      Map<String, LongSupplier> errors) {
+    gauge(
+        "quorate.watches.open",
+        "Open watches, including one for each lock that has waiters",
+        open::getAsInt);
     gauge(
         "quorate.watches.catching.up",
-        "Watches that are sending a snapshot, or have fallen behind and read the change log from disk",
+        "Watches that are sending a snapshot, or have fallen behind and read the change log from"
+            + " disk",
         catchingUp::getAsInt);
     counter("quorate.watch.events", "Events sent to watches", events);
     errors.forEach(

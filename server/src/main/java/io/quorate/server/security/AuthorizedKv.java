@@ -35,8 +35,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes every read, write and watch before passing it on with the caller's verified identity. A
- * denied request does not affect the others in its batch. Thread-safe; never blocks.
+ * Authorizes every read, write and watch before passing it on with the caller's verified identity.
+ * A denied request does not affect the others in its batch. Thread-safe; never blocks.
  *
  * @param countsRequests whether each request counts toward the caller's rate limit. This is false
  *     for HTTP, where one request can need several operations, and for forwarded writes

@@ -325,7 +325,8 @@ class LogShippingServiceTest {
   @Test
   void aWitnessRefusesWatches() {
     var request = WatchRequest.newBuilder().setCollection("docs").build();
-    var error = failure(() -> WatchGrpc.newBlockingStub(witness.channel).watch(request).next()).error();
+    var error =
+        failure(() -> WatchGrpc.newBlockingStub(witness.channel).watch(request).next()).error();
     assertTrue(error.getMessage().contains("is a witness"), error::toString);
   }
 

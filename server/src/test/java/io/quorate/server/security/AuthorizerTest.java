@@ -245,7 +245,10 @@ class AuthorizerTest {
       @Override
       public void close() {}
     }
-    return new AuthorizedKv(authorizer, new KvApi((_, _, _) -> List.of(), new Reads(), (_, _) -> new CompletableFuture<>()), true);
+    return new AuthorizedKv(
+        authorizer,
+        new KvApi((_, _, _) -> List.of(), new Reads(), (_, _) -> new CompletableFuture<>()),
+        true);
   }
 
   private static CollectionList page(String next, String... names) {

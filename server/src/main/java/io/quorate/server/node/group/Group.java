@@ -217,7 +217,8 @@ public final class Group implements AutoCloseable {
 
   /** Wraps the given API so that its requests are counted and timed. */
   public KvApi metered(KvApi api) {
-    return new KvApi(core.metrics.metered(api.writes()), core.metrics.metered(api.reads()), api.watches());
+    return new KvApi(
+        core.metrics.metered(api.writes()), core.metrics.metered(api.reads()), api.watches());
   }
 
   public TopologySource topology() {

@@ -82,7 +82,11 @@ final class RequestPipeline {
     this.watches =
         core.resources.add(
             new WatchManager(
-                reader, core.state, core.node.profile().name(), core.config.watch(), WatchManager.Tuning.DEFAULT));
+                reader,
+                core.state,
+                core.node.profile().name(),
+                core.config.watch(),
+                WatchManager.Tuning.DEFAULT));
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
@@ -102,7 +106,8 @@ final class RequestPipeline {
         core.proposer::queued,
         () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
     core.metrics.cursors(reader::pinnedScans);
-    core.metrics.watches(watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
+    core.metrics.watches(
+        watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
   }
 
   private WriteService newWriteService(LeaderChangeNotifier leaderChanges) {
@@ -132,7 +137,9 @@ final class RequestPipeline {
 
   KvApi api() {
     var rejector = new WitnessReadRejector(core.replicator);
-    return core.witness ? new KvApi(writes, rejector, rejector) : new KvApi(writes, reader, watches);
+    return core.witness
+        ? new KvApi(writes, rejector, rejector)
+        : new KvApi(writes, reader, watches);
   }
 
   /**

@@ -141,7 +141,8 @@ public final class MirrorNode implements ServerNode {
       this.reads = new MirrorReads(state, reader);
       this.watches =
           resources.add(
-              new WatchManager(reader, state.local(), name, config.watch(), WatchManager.Tuning.DEFAULT));
+              new WatchManager(
+                  reader, state.local(), name, config.watch(), WatchManager.Tuning.DEFAULT));
       this.admin =
           new MirrorAdmin(
               name,
@@ -297,7 +298,8 @@ public final class MirrorNode implements ServerNode {
     metrics.state(state.local());
     metrics.mirror(reporter::mirror, source.confirmsReads());
     metrics.cursors(reader::pinnedScans);
-    metrics.watches(watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
+    metrics.watches(
+        watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
     metrics.openViews(() -> state.local().query(Engine::openViews).orElse(0));
     metrics.logShipping(
         this::bytesSent,

@@ -12,7 +12,8 @@ import io.quorate.server.raft.Consensus;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Handles reads and watches on a witness, which stores no data, by rejecting them with the leader's address.
+ * Handles reads and watches on a witness, which stores no data, by rejecting them with the leader's
+ * address.
  */
 public final class WitnessReadRejector implements ReadApi, WatchApi {
   private final Consensus consensus;

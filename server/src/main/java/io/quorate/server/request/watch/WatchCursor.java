@@ -50,7 +50,7 @@ record WatchCursor(
   /** Shortens a group ID of 16 bytes, because every event carries a cursor. */
   static long groupOf(ByteString groupId) {
     ByteBuffer id = groupId.asReadOnlyByteBuffer();
-    return id.getLong() ^ id.getLong();
+    return id.getLong(id.position()) ^ id.getLong(id.position() + Long.BYTES);
   }
 
   WatchCursor withSnapshotKey(@Nullable Bytes key) {

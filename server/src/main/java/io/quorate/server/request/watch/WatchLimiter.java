@@ -34,7 +34,11 @@ final class WatchLimiter {
     String client = clientOf(caller);
     // The node's own watches, which serve the waiters of locks, belong to many clients.
     if (caller.origin() != Caller.Origin.SELF) {
-      check("this connection", connections.count(connection), limits.maxPerConnection(), "watch.max_per_connection");
+      check(
+          "this connection",
+          connections.count(connection),
+          limits.maxPerConnection(),
+          "watch.max_per_connection");
       check(client, clients.count(client), limits.maxPerClient(), "watch.max_per_client");
     }
     check("this node", connections.size(), limits.maxPerNode(), "watch.max_per_node");

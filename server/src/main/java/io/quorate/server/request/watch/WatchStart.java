@@ -78,7 +78,8 @@ sealed interface WatchStart {
 
     @Override
     public WatchCursor resolve(StateView view, WatchCursor head) {
-      if (Bytes.EMPTY.equals(cursor.snapshotKey())) {
+      Bytes sent = cursor.snapshotKey();
+      if (sent != null && sent.isEmpty()) {
         // The client has received no data yet, so neither trimming nor a rollback affects it.
         checkReached(view, required().orElseThrow());
         return head.withSnapshotKey(Bytes.EMPTY);
@@ -131,8 +132,7 @@ sealed interface WatchStart {
         throw ChangeBatch.expired();
       }
       var entry = new ChangePosition(position.term(), position.index(), 0);
-      WatchCursor cursor =
-          WatchCursor.at(head.group(), entry, first - 1, 0);
+      WatchCursor cursor = WatchCursor.at(head.group(), entry, first - 1, 0);
       // The log does not record the revision at the token, but the next write has a higher one.
       ChangeBatch next = ChangeBatch.read(view, cursor);
       if (!next.mutations().isEmpty()) {
@@ -181,7 +181,8 @@ sealed interface WatchStart {
     checkReached(view, position);
     // Index 0 precedes all changes, so every history contains it.
     if (position.index() > 0
-        && !view.onHistory(TermHistory.epochOf(position.term()), position.term(), position.index())) {
+        && !view.onHistory(
+            TermHistory.epochOf(position.term()), position.term(), position.index())) {
       throw rolledBack(position);
     }
   }

@@ -27,7 +27,8 @@ final class InboundMemoryLimit extends ServerStreamTracer {
       new Factory() {
         @Override
         public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-          return method.startsWith(KvGrpc.SERVICE_NAME + "/") || method.startsWith(WatchGrpc.SERVICE_NAME + "/")
+          return method.startsWith(KvGrpc.SERVICE_NAME + "/")
+                  || method.startsWith(WatchGrpc.SERVICE_NAME + "/")
               ? new InboundMemoryLimit()
               : new ServerStreamTracer() {};
         }

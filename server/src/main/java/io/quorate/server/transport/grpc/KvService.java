@@ -148,8 +148,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   /**
    * Creates the request context, using the earlier of the request's timeout and the gRPC deadline.
    */
-  static RequestContext requestContext(
-      int timeoutMs, RequestMemoryLimiter.Reservation memory) {
+  static RequestContext requestContext(int timeoutMs, RequestMemoryLimiter.Reservation memory) {
     Deadline requested = Deadline.ofRequest(timeoutMs);
     io.grpc.Deadline grpcDeadline = Context.current().getDeadline();
     long remainingNanos =

@@ -164,17 +164,20 @@ class MirrorNodeTest {
     TestNode root = root();
     TestNode mirror = mirror("mirror", root);
     var request = WatchRequest.newBuilder().setPrefix(ByteString.EMPTY);
-    Iterator<WatchResponse> onRoot = WatchGrpc.newBlockingStub(root.channel()).watch(request.build());
+    Iterator<WatchResponse> onRoot =
+        WatchGrpc.newBlockingStub(root.channel()).watch(request.build());
     request.setCursor(onRoot.next().getCursor());
     root.put("key", "second");
 
-    Iterator<WatchResponse> onMirror = WatchGrpc.newBlockingStub(mirror.channel()).watch(request.build());
+    Iterator<WatchResponse> onMirror =
+        WatchGrpc.newBlockingStub(mirror.channel()).watch(request.build());
     assertEquals("mirror", onMirror.next().getNode());
     assertEquals(nextEvents(onRoot), nextEvents(onMirror));
 
     root.node().close();
     assertContains("stopping", TestNode.failure(() -> nextEvents(onRoot)).getMessage());
-    assertContains("cannot confirm its state", TestNode.failure(() -> nextEvents(onMirror)).getMessage());
+    assertContains(
+        "cannot confirm its state", TestNode.failure(() -> nextEvents(onMirror)).getMessage());
   }
 
   private static List<WatchEvent> nextEvents(Iterator<WatchResponse> responses) {

@@ -151,7 +151,8 @@ class WatchManagerTest {
   void aCollectionWatchSeesDocumentsWithoutVectorsAndTheDrop() {
     WatchedState node = node();
     TestWatch watch = watch(node, "collection: 'docs'");
-    String document = "documents { id: 'd' vector: 1 metadata { fields { name: 'n' value { text: 'x' } } } }";
+    String document =
+        "documents { id: 'd' vector: 1 metadata { fields { name: 'n' value { text: 'x' } } } }";
     node.write(
         "create_collection { collection { name: 'docs' dimension: 1 } }",
         "create_collection { collection { name: 'other' dimension: 1 } }",
@@ -164,7 +165,8 @@ class WatchManagerTest {
     assertEquals(
         stored, watch(node, SNAPSHOT + "collection: 'docs'").snapshot().getFirst().getDocument());
 
-    node.write("delete_documents { collection: 'docs' ids: 'd' }", "drop_collection { name: 'docs' }");
+    node.write(
+        "delete_documents { collection: 'docs' ids: 'd' }", "drop_collection { name: 'docs' }");
     watch.expect("DELETE d;", "DROP ;");
     assertEquals(List.of(), watch(node, SNAPSHOT + "collection: 'docs'").snapshot());
   }
@@ -212,7 +214,9 @@ class WatchManagerTest {
     List<WatchEvent> events = new ArrayList<>(watch.next().getEventsList());
     assertTrue(events.size() < 1_000);
     events.addAll(watch.events(1_000 - events.size()));
-    assertEquals(List.of(events.getLast()), events.stream().filter(WatchEvent::getLastInTransaction).toList());
+    assertEquals(
+        List.of(events.getLast()),
+        events.stream().filter(WatchEvent::getLastInTransaction).toList());
     for (int i : new int[] {0, 23, 24, 500, 998}) {
       assertEquals(
           events.subList(i + 1, 1_000),
@@ -314,13 +318,20 @@ class WatchManagerTest {
     WatchedState node = node();
     ConsistencyToken token = node.put("a/1", "x");
     String cursor = watch(node, PREFIX).first.getCursor();
-    String changed = cursor.substring(0, 20) + (cursor.charAt(20) == 'A' ? 'B' : 'A') + cursor.substring(21);
-    for (String bad : List.of("", "17", "not a cursor", cursor.substring(0, 24), cursor + "AAAA", changed)) {
+    String changed =
+        cursor.substring(0, 20) + (cursor.charAt(20) == 'A' ? 'B' : 'A') + cursor.substring(21);
+    for (String bad :
+        List.of("", "17", "not a cursor", cursor.substring(0, 24), cursor + "AAAA", changed)) {
       assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, PREFIX + at(bad)), bad);
     }
     String inSnapshot = watch(node, PREFIX + SNAPSHOT).snapshot().getFirst().getCursor();
     for (String bad :
-        List.of("", "key: ''", "collection: 'a b'", PREFIX + "after {}", "prefix: 'b/' " + at(inSnapshot))) {
+        List.of(
+            "",
+            "key: ''",
+            "collection: 'a b'",
+            PREFIX + "after {}",
+            "prefix: 'b/' " + at(inSnapshot))) {
       assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, bad), bad);
     }
     assertEquals(ErrorCode.TOO_LARGE, rejection(node, "prefix: '" + "k".repeat(4_097) + "'"));
@@ -379,7 +390,8 @@ class WatchManagerTest {
 
     TestWatch unaffected = watch(promoted, PREFIX + at(events.getFirst().getCursor()));
     String current = unaffected.events(2).getFirst().getCursor();
-    assertEquals(ErrorCode.UNAVAILABLE, rejection(oldPrimary, PREFIX + at(current)), "it is outdated");
+    assertEquals(
+        ErrorCode.UNAVAILABLE, rejection(oldPrimary, PREFIX + at(current)), "it is outdated");
   }
 
   @Test
@@ -413,7 +425,8 @@ class WatchManagerTest {
     assertTrue(events.stream().allMatch(WatchEvent::getSnapshot));
     assertEquals("PUT a/10999=v;", describe(events.getLast()));
     watch.expect("DELETE a/10000;", "PUT a/10999=new;");
-    assertEquals(List.of("PUT a/10999=new;"), describe(watch(node, SNAPSHOT + "key: 'a/10999'").snapshot()));
+    assertEquals(
+        List.of("PUT a/10999=new;"), describe(watch(node, SNAPSHOT + "key: 'a/10999'").snapshot()));
     assertEquals(List.of(), watch(node, SNAPSHOT + "key: 'a/1099'").snapshot());
   }
 
@@ -483,7 +496,9 @@ class WatchManagerTest {
       rest.next().getEventsList().forEach(event -> applyTo(copy, versions, event));
     }
     Map<String, Long> expected = new TreeMap<>();
-    watch(node, target + SNAPSHOT).snapshot().forEach(it -> expected.put(name(it), it.getRevision()));
+    watch(node, target + SNAPSHOT)
+        .snapshot()
+        .forEach(it -> expected.put(name(it), it.getRevision()));
     assertEquals(expected, copy);
   }
 
@@ -491,7 +506,8 @@ class WatchManagerTest {
     return event.hasKv() ? event.getKv().getKey().toStringUtf8() : event.getDocument().getId();
   }
 
-  private static void applyTo(Map<String, Long> copy, Map<String, Long> versions, WatchEvent event) {
+  private static void applyTo(
+      Map<String, Long> copy, Map<String, Long> versions, WatchEvent event) {
     String name = name(event);
     long version = event.hasKv() ? event.getKv().getVersion() : event.getDocument().getVersion();
     if (event.getType() == WatchEvent.Type.DELETE) {
@@ -501,7 +517,8 @@ class WatchManagerTest {
     }
     assertFalse(event.getSnapshot() && copy.containsKey(name), name + " is a duplicate");
     Long previous = versions.put(name, version);
-    assertTrue(previous == null || previous + 1 == version, name + " skipped or repeated a version");
+    assertTrue(
+        previous == null || previous + 1 == version, name + " skipped or repeated a version");
     copy.put(name, event.getRevision());
   }
 

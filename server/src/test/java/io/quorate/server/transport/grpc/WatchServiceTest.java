@@ -42,7 +42,9 @@ class WatchServiceTest {
 
   @BeforeEach
   void start(@TempDir Path directory) {
-    node = resources.add(new WatchedState(directory, WatchedState.LIMITS, WatchManager.Tuning.DEFAULT));
+    node =
+        resources.add(
+            new WatchedState(directory, WatchedState.LIMITS, WatchManager.Tuning.DEFAULT));
     server.add(new WatchService(node.watches, errors));
     server.start();
     resources.add(() -> server.stop(Duration.ZERO));
@@ -114,7 +116,9 @@ class WatchServiceTest {
     }
     List<Call> open = calls.stream().filter(call -> !call.failure.isDone()).toList();
     assertEquals(WatchedState.LIMITS.maxPerConnection(), open.size());
-    assertTrue(calls.stream().allMatch(call -> call.failure.getNow(ErrorCode.OVERLOADED) == ErrorCode.OVERLOADED));
+    assertTrue(
+        calls.stream()
+            .allMatch(call -> call.failure.getNow(ErrorCode.OVERLOADED) == ErrorCode.OVERLOADED));
 
     var other = new Call(connect());
     other.awaitAnswer();
@@ -130,7 +134,8 @@ class WatchServiceTest {
   @Test
   void stalledStreamsTakeABoundedAmountOfDataAndLoseNothing() {
     ManagedChannel channel = connect();
-    List<Call> stalled = Stream.generate(() -> new Call(channel, "prefix: 'a/'", 1)).limit(60).toList();
+    List<Call> stalled =
+        Stream.generate(() -> new Call(channel, "prefix: 'a/'", 1)).limit(60).toList();
     var healthy = new Call(connect());
     stalled.forEach(Call::awaitAnswer);
     healthy.awaitAnswer();
@@ -152,7 +157,8 @@ class WatchServiceTest {
   @Test
   void badRequestsGetTypedErrors() {
     ManagedChannel channel = connect();
-    assertEquals(ErrorCode.INVALID_ARGUMENT, new Call(channel, "key: 'k' cursor: 'x'", 1).failure.join());
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT, new Call(channel, "key: 'k' cursor: 'x'", 1).failure.join());
     String huge = "key: 'k' cursor: '" + "x".repeat(20_000) + "'";
     assertEquals(ErrorCode.TOO_LARGE, new Call(channel, huge, 1).failure.join());
     assertEquals(0, node.watches.openWatches());

@@ -367,7 +367,9 @@ class KeyRoutesTest {
   @Test
   void retriesStopBeforeTheDeadlineWithTheKnownOutcome() {
     keys.failure = RequestException.unavailable("no leader");
-    var requests = new KvRequestExecutor(() -> new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), () -> true);
+    var requests =
+        new KvRequestExecutor(
+            () -> new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), () -> true);
     var context = RequestContext.internal(Duration.ofMillis(1200));
     var write = requests.write(Operation.newBuilder(), null, context);
     assertEquals(keys.failure, assertThrows(CompletionException.class, write::join).getCause());

@@ -78,7 +78,8 @@ class ReplicationRoutesTest {
 
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
     HttpServer started = FakeNode.startServer(FakeNode.LOCAL_ACCESS, self);
-    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), FakeCluster.of(cluster));
+    started.serve(
+        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), FakeCluster.of(cluster));
     return started;
   }
 

@@ -1,0 +1,9 @@
+package io.quorate.bench.measurement;
+
+/** The feature of a store that a benchmark case exercises. */
+public enum Workload {
+  /** Puts or gets of single keys, which every store offers. */
+  KEYS,
+  /** Puts that are delivered to watchers; see {@link WatchLoad}. */
+  WATCH
+}
