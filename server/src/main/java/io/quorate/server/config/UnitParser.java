@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses and formats sizes such as {@code 64MiB} and durations such as {@code 150ms}. */
-final class UnitParser {
+public final class UnitParser {
   private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18})\\s*([A-Za-z]*)");
 
   private UnitParser() {}
@@ -29,7 +29,7 @@ final class UnitParser {
    * Parses a duration. The unit is required, because a bare number could mean seconds or
    * milliseconds.
    */
-  static Duration duration(String text) {
+  public static Duration duration(String text) {
     Matcher matcher = match(text);
     long millis =
         switch (matcher.group(2)) {

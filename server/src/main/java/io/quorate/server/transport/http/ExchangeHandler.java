@@ -20,12 +20,14 @@ final class ExchangeHandler extends Handler.Abstract {
   private final Router router;
   private final HttpConfig config;
   private final HttpErrors errors;
+  private final KvRequestExecutor requests;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors) {
+  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors, KvRequestExecutor requests) {
     this.router = router;
     this.config = config;
     this.errors = errors;
+    this.requests = requests;
   }
 
   /** Returns the number of requests whose response has not been sent yet. */
@@ -69,6 +71,7 @@ final class ExchangeHandler extends Handler.Abstract {
     return new HttpRequestExchange(
         config,
         errors,
+        requests,
         memory,
         request,
         response,

@@ -30,17 +30,17 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
    *
    * @param reserve a callback that receives the size of each JSON chunk and may throw to abort
    */
-  static HttpReply of(Object content, LongConsumer reserve) {
+  static HttpReply of(int status, Object content, LongConsumer reserve) {
     return switch (content) {
       case String text ->
           new HttpReply(
-              200,
+              status,
               Map.of(),
               METRICS,
               List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))));
-      case Message message -> json(200, Map.of(), ProtoJson.of(message), reserve);
+      case Message message -> json(status, Map.of(), ProtoJson.of(message), reserve);
       case WithStatus fields -> json(fields.status(), Map.of(), fields, reserve);
-      default -> json(200, Map.of(), content, reserve);
+      default -> json(status, Map.of(), content, reserve);
     };
   }
 

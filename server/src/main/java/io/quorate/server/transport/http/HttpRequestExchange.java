@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Caller;
@@ -14,7 +15,6 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -30,7 +30,6 @@ import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.Fields;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
@@ -50,20 +49,24 @@ final class HttpRequestExchange {
 
   private final HttpConfig config;
   private final HttpErrors errors;
+  private final KvRequestExecutor requests;
   private final RequestMemoryLimiter.Reservation memory;
   private final Request request;
   private final Response response;
   private final Callback callback;
+  private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
 
   HttpRequestExchange(
       HttpConfig config,
       HttpErrors errors,
+      KvRequestExecutor requests,
       RequestMemoryLimiter.Reservation memory,
       Request request,
       Response response,
       Callback callback) {
     this.config = config;
     this.errors = errors;
+    this.requests = requests;
     this.memory = memory;
     this.request = request;
     this.response = response;
@@ -94,9 +97,9 @@ final class HttpRequestExchange {
    * Encodes a route's result as an HTTP response. Responses to writes and to status requests are
    * exempt from the request memory limit, so that they are always delivered.
    */
-  private HttpReply encode(Route<?, ?> route, Object content) {
+  private HttpReply encode(Route<?, ?> route, int status, Object content) {
     return HttpReply.of(
-        content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
+        status, content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
   }
 
   private CompletableFuture<HttpReply> dispatch(Router router) {
@@ -104,31 +107,39 @@ final class HttpRequestExchange {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
     Authorizer.Registration slot = config.access().admit(route, caller);
-    return AsyncCalls.call(
-            () ->
-                dispatch(route, match.parameters(), caller)
-                    .thenApply(content -> encode(route, content)))
+    return AsyncCalls.call(() -> dispatch(route, match.parameters(), caller))
         .whenComplete((_, _) -> slot.close());
   }
 
-  private <Q, A> CompletableFuture<A> dispatch(
-      Route<Q, A> route, Map<String, String> parameters, Caller caller) {
+  private <Q> CompletableFuture<HttpReply> dispatch(
+      Route<Q, ?> route, Map<String, String> parameters, Caller caller) {
+    RequestDecoder<Q> decoder = new RequestDecoder<>(route, parameters, request);
     if (!route.hasBody()) {
-      return handle(route, decodeParameters(route, parameters), caller);
+      return call(route, decoder, null, caller);
     }
     return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
         .thenCompose(
-            body ->
-                // The client can delay its body until after it has lost access.
-                handle(
-                    route,
-                    decode(body, route.requestType()),
-                    config.access().authorize(route, caller)));
+            body -> {
+              memory.grow(Json.heapBytes(body));
+              // The client can delay its body until after it has lost access.
+              return call(route, decoder, body, config.access().authorize(route, caller));
+            });
   }
 
-  private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, Caller caller) {
-    var context = new RequestContext(Deadline.after(Deadline.DEFAULT), caller, memory);
-    CompletableFuture<A> result = AsyncCalls.call(() -> route.handler().handle(fields, context));
+  private <Q> CompletableFuture<HttpReply> call(
+      Route<Q, ?> route, RequestDecoder<Q> decoder, byte @Nullable [] body, Caller caller) {
+    Q fields = decoder.decode(body);
+    CallOptions options = decoder.options();
+    var context = new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory);
+    var call =
+        new ApiCall(
+            requests, request, options, context, route.statuses().getFirst(), responseHeaders);
+    return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));
+  }
+
+  private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {
+    Caller caller = call.context().caller();
+    CompletableFuture<A> result = AsyncCalls.call(() -> route.handler().handle(fields, call));
     if (route.rule() == Rule.CLUSTER_ADMIN) {
       config
           .access()
@@ -169,27 +180,11 @@ final class HttpRequestExchange {
         : null;
   }
 
-  private <Q> Q decode(byte[] body, Class<Q> type) {
-    memory.grow(Json.heapBytes(body));
-    return Json.parseBody(body, type);
-  }
-
   private boolean hasNoBody() {
     HttpFields headers = request.getHeaders();
     return request.getLength() <= 0
         && !headers.contains(HttpHeader.CONTENT_TYPE)
         && !headers.contains(HttpHeader.TRANSFER_ENCODING);
-  }
-
-  private <Q> Q decodeParameters(Route<Q, ?> route, Map<String, String> parameters) {
-    Map<String, String> fields = new LinkedHashMap<>();
-    if (!route.isParameterless()) {
-      for (Fields.Field field : Request.extractQueryParameters(request)) {
-        fields.put(field.getName(), field.getValue());
-      }
-    }
-    fields.putAll(parameters);
-    return Json.parseParameters(fields, route.requestType());
   }
 
   private CompletableFuture<byte[]> readBody() {
@@ -247,6 +242,7 @@ final class HttpRequestExchange {
                 client.close(
                     new TimeoutException("timed out waiting for the client to read the response")));
     response.setStatus(reply.status());
+    responseHeaders.forEach(response.getHeaders()::put);
     reply.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
     response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());

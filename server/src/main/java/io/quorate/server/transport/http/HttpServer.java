@@ -112,7 +112,7 @@ public final class HttpServer implements AutoCloseable {
             "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
-    this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors));
+    this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors), requests);
   }
 
   /**

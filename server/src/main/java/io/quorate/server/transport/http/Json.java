@@ -84,6 +84,15 @@ final class Json {
   private static final JsonFactory SCANNER =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
+  /** Caches the components of record types, because the JDK creates them on every call. */
+  private static final ClassValue<List<RecordComponent>> COMPONENTS =
+      new ClassValue<>() {
+        @Override
+        protected List<RecordComponent> computeValue(Class<?> type) {
+          return List.of(type.getRecordComponents());
+        }
+      };
+
   private Json() {}
 
   /**
@@ -173,14 +182,18 @@ final class Json {
   }
 
   /**
-   * Parses a request body into a record.
+   * Parses a request body into a record, in which missing fields are null.
    *
    * @throws HttpException if the body is not valid JSON or does not match the record
    */
   static <T> T parseBody(byte[] json, Class<T> type) {
     requireUnicode(json);
     try {
-      return requireComplete(BODIES.readValue(json, type), type);
+      T fields = BODIES.readValue(json, type);
+      if (fields == null) {
+        throw HttpException.invalid("the body must be a JSON object; found null");
+      }
+      return fields;
     } catch (JsonMappingException e) {
       throw HttpException.invalid(describeMismatch(e));
     } catch (IOException e) {
@@ -218,13 +231,13 @@ final class Json {
   }
 
   /**
-   * Converts query and path parameters into a record.
+   * Converts query and path parameters into a record, in which missing fields are null.
    *
    * @throws HttpException if the parameters do not match the record
    */
   static <T> T parseParameters(Map<String, String> fields, Class<T> type) {
     try {
-      return requireComplete(QUERIES.convertValue(fields, type), type);
+      return QUERIES.convertValue(fields, type);
     } catch (IllegalArgumentException e) {
       throw e.getCause() instanceof JsonMappingException cause
           ? HttpException.invalid(describeMismatch(cause))
@@ -233,23 +246,37 @@ final class Json {
   }
 
   /**
-   * Checks that every component that is not annotated as nullable is present, and that no list
-   * contains null.
+   * Checks that every component of a record that is not annotated as nullable is present, and that
+   * no list contains null. Also checks nested records.
+   *
+   * @throws HttpException if the record is incomplete
    */
-  private static <T> T requireComplete(@Nullable T fields, Class<T> type) {
-    if (fields == null) {
-      throw HttpException.invalid("the body must be a JSON object; found null");
-    }
-    for (RecordComponent component : type.getRecordComponents()) {
-      Object value = value(component, fields);
-      if (!isOptional(component) && value == null) {
-        throw HttpException.invalid("\"" + name(component) + "\" is missing");
-      }
-      if (value instanceof List<?> list && list.contains(null)) {
-        throw HttpException.invalid("\"" + name(component) + "\" must not contain null");
+  static <T> T requireComplete(T fields) {
+    for (RecordComponent component : components(fields.getClass())) {
+      switch (value(component, fields)) {
+        case null -> {
+          if (!isOptional(component)) {
+            throw HttpException.invalid("\"" + name(component) + "\" is missing");
+          }
+        }
+        case Record nested -> requireComplete(nested);
+        case List<?> list -> {
+          for (Object item : list) {
+            if (item == null) {
+              throw HttpException.invalid("\"" + name(component) + "\" must not contain null");
+            } else if (item instanceof Record) {
+              requireComplete(item);
+            }
+          }
+        }
+        default -> {}
       }
     }
     return fields;
+  }
+
+  static List<RecordComponent> components(Class<?> record) {
+    return COMPONENTS.get(record);
   }
 
   static boolean isOptional(RecordComponent component) {
@@ -260,7 +287,7 @@ final class Json {
     return PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName());
   }
 
-  private static @Nullable Object value(RecordComponent component, Object fields) {
+  static @Nullable Object value(RecordComponent component, Object fields) {
     try {
       return component.getAccessor().invoke(fields);
     } catch (ReflectiveOperationException e) {

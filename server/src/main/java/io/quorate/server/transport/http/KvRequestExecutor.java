@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Operation;
@@ -88,7 +89,7 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
    * Sends the write and retries transient rejections. Fails without retrying if the node is
    * starting or stopping.
    */
-  private CompletableFuture<WriteReply> send(WriteRequest write, RequestContext context) {
+  CompletableFuture<WriteReply> send(WriteRequest write, RequestContext context) {
     return api.get()
         .writes()
         .writeAll(List.of(write), context, Runnable::run)
@@ -115,11 +116,19 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
     };
   }
 
-  private static WriteReply requireAccepted(WriteReply reply) {
+  /** Throws a RequestException if the state machine rejected the write. */
+  static WriteReply requireAccepted(WriteReply reply) {
     OperationResult result = reply.getResult();
     if (result.hasRejected()) {
       Rejected rejected = result.getRejected();
-      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+      throw new RequestException(
+          Error.newBuilder()
+              .setCode(rejected.getCode())
+              .setOutcome(Outcome.NOT_APPLIED)
+              .setMessage(rejected.getMessage())
+              .setCurrentVersion(rejected.getCurrentVersion())
+              .setCurrentRevision(rejected.getCurrentRevision())
+              .build());
     }
     return reply;
   }
@@ -141,7 +150,7 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
     };
   }
 
-  private static Concern concern(String text) {
+  static Concern concern(String text) {
     String name = text.toLowerCase(Locale.ROOT).replaceFirst(":applied$", "");
     Concern.Builder concern = Concern.newBuilder().setApplied(name.length() < text.length());
     if (name.matches("[1-9][0-9]?")) {

@@ -1,5 +1,9 @@
 package io.quorate.server.transport.http;
 
+import com.google.common.collect.Maps;
+import java.util.Comparator;
+import org.eclipse.jetty.http.pathmap.UriTemplatePathSpec;
+import org.jspecify.annotations.Nullable;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.security.Rule;
 import java.net.URLDecoder;
@@ -12,10 +16,35 @@ import java.util.TreeSet;
 
 /** Finds the route for an HTTP request by its method and path. Thread-safe. */
 final class Router {
-  private final List<Route<?, ?>> routes;
+  /** The routes, ordered from the most to the least specific path. */
+  private final List<Template> templates;
 
   private Router(List<Route<?, ?>> routes) {
-    this.routes = routes;
+    this.templates =
+        routes.stream()
+            .map(route -> new Template(route, new UriTemplatePathSpec(route.path())))
+            .sorted(
+                Comparator.comparingInt((Template template) -> -template.depth())
+                    .thenComparingInt(template -> template.spec.getVariableCount()))
+            .toList();
+  }
+
+  private record Template(Route<?, ?> route, UriTemplatePathSpec spec) {
+    int depth() {
+      return spec.getPathDepth();
+    }
+
+    /** Returns the undecoded path parameters, or null if the path does not match. */
+    @Nullable Map<String, String> match(String path) {
+      if (!route.path().endsWith("}")) {
+        boolean trailingSlash = path.length() > 1 && path.endsWith("/");
+        return spec.getPathParams(trailingSlash ? path.substring(0, path.length() - 1) : path);
+      }
+      // A template matches single segments, so escape the slashes in the last parameter.
+      String[] segments = path.split("/", depth() + 1);
+      segments[segments.length - 1] = segments[segments.length - 1].replace("/", "%2F");
+      return spec.getPathParams(String.join("/", segments));
+    }
   }
 
   /** Creates a router for the given routes, plus an index of them at {@code /}. */
@@ -47,40 +76,36 @@ final class Router {
   record Match(Route<?, ?> route, Map<String, String> parameters) {}
 
   /**
-   * Returns the route that matches a request.
+   * Returns the route that matches a request. Of the paths that match, only those with the most
+   * segments are considered, and a literal segment takes precedence over a parameter.
    *
    * @param path the raw request path; a slash within a key may be literal or encoded as %2F
    * @throws HttpException if no route matches, or the path is not encoded correctly
    */
   Match find(String method, String path) {
-    List<Match> matches = new ArrayList<>();
-    for (Route<?, ?> route : routes) {
-      int parameter = route.path().indexOf('{');
-      if (parameter < 0) {
-        if (path.equals(route.path()) || path.equals(route.path() + "/")) {
-          matches.add(new Match(route, Map.of()));
+    String wanted = method.equals("HEAD") ? "GET" : method;
+    List<Template> matches = new ArrayList<>();
+    for (Template template : templates) {
+      if (!matches.isEmpty() && template.depth() < matches.getFirst().depth()) {
+        break;
+      }
+      Map<String, String> parameters = template.match(path);
+      if (parameters != null) {
+        if (template.route.method().equals(wanted)) {
+          return new Match(
+              template.route, Map.copyOf(Maps.transformValues(parameters, Router::decode)));
         }
-      } else if (path.length() > parameter
-          && path.startsWith(route.path().substring(0, parameter))) {
-        matches.add(
-            new Match(
-                route,
-                Map.of(
-                    route.path().substring(parameter + 1, route.path().length() - 1),
-                    decode(path.substring(parameter)))));
+        matches.add(template);
       }
     }
     if (matches.isEmpty()) {
       throw new HttpException(
           404, ErrorCode.NOT_FOUND, "no endpoint at " + path + "; GET / lists the endpoints");
     }
-    return matches.stream()
-        .filter(match -> match.route().method().equals(method.equals("HEAD") ? "GET" : method))
-        .findFirst()
-        .orElseThrow(() -> wrongMethod(method, path, matches));
+    throw wrongMethod(method, path, matches);
   }
 
-  private static HttpException wrongMethod(String method, String path, List<Match> matches) {
+  private static HttpException wrongMethod(String method, String path, List<Template> matches) {
     TreeSet<String> allowed = new TreeSet<>();
     matches.forEach(match -> allowed.add(match.route().method()));
     String message = path + " requires method " + String.join(" or ", allowed) + ", not " + method;
@@ -91,17 +116,18 @@ final class Router {
         405, ErrorCode.INVALID_ARGUMENT, message, Map.of("Allow", String.join(", ", allowed)));
   }
 
-  private static String decode(String parameter) {
+  /** Decodes percent-encoded UTF-8, and throws an HttpException if it is invalid. */
+  static String decode(String parameter) {
     String text;
     try {
       text = URLDecoder.decode(parameter.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       throw HttpException.invalid(
-          "each % in a path must be followed by two hexadecimal digits; found " + parameter);
+          "each % in a URL must be followed by two hexadecimal digits; found " + parameter);
     }
     // The decoder replaces invalid UTF-8 with U+FFFD instead of throwing an exception.
     if (text.indexOf('\uFFFD') >= 0) {
-      throw HttpException.invalid("the path must be valid UTF-8; found " + parameter);
+      throw HttpException.invalid("the URL must be valid UTF-8; found " + parameter);
     }
     return text;
   }

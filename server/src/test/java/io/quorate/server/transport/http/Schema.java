@@ -12,9 +12,17 @@ final class Schema {
   /**
    * Fails if a value has the wrong type, a required field is missing, or a field is not in the
    * schema.
+   *
+   * @param document the OpenAPI document, in which references are resolved
    */
-  static void check(JsonNode schema, JsonNode value, String path) {
-    if (value.isNull() && schema.path("nullable").asBoolean()) {
+  static void check(JsonNode document, JsonNode schema, JsonNode value, String path) {
+    if ((value.isNull() && schema.path("nullable").asBoolean())
+        || (schema.isObject() && !schema.has("type") && !schema.has("$ref"))) {
+      return;
+    }
+    JsonNode reference = schema.has("allOf") ? schema.at("/allOf/0/$ref") : schema.path("$ref");
+    if (reference.isTextual()) {
+      check(document, document.at(reference.asText().substring(1)), value, path);
       return;
     }
     String type = schema.path("type").asText();
@@ -35,7 +43,7 @@ final class Schema {
     value
         .valueStream()
         .filter(item -> value.isArray())
-        .forEach(item -> check(schema.get("items"), item, path + "[]"));
+        .forEach(item -> check(document, schema.get("items"), item, path + "[]"));
     schema
         .path("required")
         .forEach(
@@ -46,7 +54,7 @@ final class Schema {
       for (var field : value.properties()) {
         JsonNode described = schema.get("properties").get(field.getKey());
         assertNotNull(described, path + " has the undocumented field " + field.getKey());
-        check(described, field.getValue(), path + "." + field.getKey());
+        check(document, described, field.getValue(), path + "." + field.getKey());
       }
     }
   }

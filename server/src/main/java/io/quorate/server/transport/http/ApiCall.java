@@ -1,0 +1,103 @@
+package io.quorate.server.transport.http;
+
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestContext;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request as the handler of its route sees it. Performs reads and writes with the request's
+ * common parameters, and collects the status and the headers of the response. Thread-safe.
+ */
+final class ApiCall {
+  private final KvRequestExecutor requests;
+  private final Request request;
+  private final CallOptions options;
+  private final RequestContext context;
+  private final Map<String, String> responseHeaders;
+  private volatile int status;
+
+  /**
+   * Creates a call.
+   *
+   * @param status the default status of a successful response
+   * @param responseHeaders a {@link ConcurrentHashMap} that receives the headers of the response
+   */
+  ApiCall(
+      KvRequestExecutor requests,
+      Request request,
+      CallOptions options,
+      RequestContext context,
+      int status,
+      Map<String, String> responseHeaders) {
+    this.requests = requests;
+    this.request = request;
+    this.options = options;
+    this.context = context;
+    this.status = status;
+    this.responseHeaders = responseHeaders;
+  }
+
+  /** Returns the caller, the memory reservation, and the deadline that {@code timeout_ms} sets. */
+  RequestContext context() {
+    return context;
+  }
+
+  CallOptions options() {
+    return options;
+  }
+
+  /** Returns the node's data API. Throws UNAVAILABLE while the node is starting or stopping. */
+  KvApi api() {
+    return requests.api().get();
+  }
+
+  /** Reads with the request's {@code consistency} and {@code token}. */
+  CompletableFuture<ReadReply> read(ReadRequest.Builder read) {
+    if (options.read() != null) {
+      read.setOptions(options.read());
+    }
+    return api().reads().read(read.build(), context);
+  }
+
+  /**
+   * Writes with the request's {@code concern}. Every write under {@code /v1} passes through this
+   * method. The reply is never tentative, because a tentative write has no revision yet.
+   *
+   * @return a future that fails with a RequestException if the operation is rejected
+   */
+  CompletableFuture<WriteReply> write(Operation.Builder operation) {
+    WriteRequest.Builder write =
+        WriteRequest.newBuilder().setOperation(operation).setTimeoutMs(options.timeoutMs());
+    if (options.concern() != null) {
+      write.setConcern(options.concern());
+    }
+    return requests.send(write.build(), context).thenApply(KvRequestExecutor::requireAccepted);
+  }
+
+  @Nullable String requestHeader(String name) {
+    return request.getHeaders().get(name);
+  }
+
+  /** Adds a header to the response, even if the request fails. */
+  void setResponseHeader(String name, String value) {
+    responseHeaders.put(name, value);
+  }
+
+  /** Sets the status of a successful response to one of {@link Route#statuses}. */
+  void setStatus(int status) {
+    this.status = status;
+  }
+
+  int status() {
+    return status;
+  }
+}

@@ -1,0 +1,118 @@
+package io.quorate.server.transport.http;
+
+import com.google.common.base.Splitter;
+import java.util.Objects;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the request record of a route from the path, the query string and the body. */
+final class RequestDecoder<Q> {
+  private final Route<Q, ?> route;
+  private final CallOptions options;
+  private final Q parameters;
+
+  /**
+   * Parses the path and query parameters.
+   *
+   * @throws HttpException if a parameter is unknown or invalid
+   */
+  RequestDecoder(Route<Q, ?> route, Map<String, String> pathParameters, Request request) {
+    this.route = route;
+    boolean versioned = route.kind() != Route.Kind.UNVERSIONED;
+    Map<String, String> query =
+        versioned || !(route.isParameterless() || route.hasBody())
+            ? query(request, versioned)
+            : new HashMap<>();
+    options = CallOptions.extract(route.kind(), query);
+    if (versioned) {
+      rejectUnknown(query);
+    }
+    query.putAll(pathParameters);
+    parameters = Json.parseParameters(query, route.requestType());
+  }
+
+  /**
+   * Parses the query string. Jetty's parser would replace invalid UTF-8 and so address another key,
+   * because the server accepts ambiguous URIs.
+   */
+  private static Map<String, String> query(Request request, boolean rejectDuplicates) {
+    Map<String, String> query = new LinkedHashMap<>();
+    String text = Objects.requireNonNullElse(request.getHttpURI().getQuery(), "");
+    for (String parameter : Splitter.on('&').omitEmptyStrings().split(text.replace('+', ' '))) {
+      String[] parts = parameter.split("=", 2);
+      String name = Router.decode(parts[0]);
+      String value = parts.length == 2 ? Router.decode(parts[1]) : "";
+      if (query.putIfAbsent(name, value) != null && rejectDuplicates) {
+        throw HttpException.invalid("query parameter \"" + name + "\" is repeated");
+      }
+    }
+    return query;
+  }
+
+  private void rejectUnknown(Map<String, String> query) {
+    if (query.isEmpty()) {
+      return;
+    }
+    List<String> valid = new ArrayList<>();
+    route.components(Route.Location.QUERY).forEach(component -> valid.add(Json.name(component)));
+    valid.addAll(route.kind().commonParameters());
+    for (String name : query.keySet()) {
+      if (!valid.contains(name)) {
+        throw HttpException.invalid(
+            "unknown query parameter \"%s\"; the valid parameters are %s".formatted(name, valid));
+      }
+    }
+  }
+
+  CallOptions options() {
+    return options;
+  }
+
+  /**
+   * Returns the request record.
+   *
+   * @param body the JSON body, or null if the route has none
+   * @throws HttpException if the body is invalid or a required field is missing
+   */
+  Q decode(byte @Nullable [] body) {
+    return Json.requireComplete(
+        body == null ? parameters : merge(Json.parseBody(body, route.requestType())));
+  }
+
+  /**
+   * Combines the body with the parameters. The body may repeat a parameter with the same value, so
+   * that a client can send back a resource that it has read.
+   */
+  private Q merge(Q body) {
+    List<RecordComponent> components = Json.components(route.requestType());
+    @Nullable Object[] values = new Object[components.size()];
+    for (int i = 0; i < values.length; i++) {
+      RecordComponent component = components.get(i);
+      Object inBody = Json.value(component, body);
+      Route.Location location = route.locationOf(component);
+      values[i] = location == Route.Location.BODY ? inBody : Json.value(component, parameters);
+      if (location != Route.Location.BODY && inBody != null && !inBody.equals(values[i])) {
+        throw HttpException.invalid(
+            "\"%s\" belongs in the %s; remove it from the body"
+                .formatted(
+                    Json.name(component),
+                    location == Route.Location.PATH ? "path" : "query string"));
+      }
+    }
+    try {
+      return route
+          .requestType()
+          .getDeclaredConstructor(
+              components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new))
+          .newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}
