@@ -449,7 +449,7 @@ final class DocumentRoutes {
         .build();
   }
 
-  private static Fields fields(@Nullable ObjectNode json) {
+  static Fields fields(@Nullable ObjectNode json) {
     return json == null ? Fields.getDefaultInstance() : DocumentJson.fields(json);
   }
 

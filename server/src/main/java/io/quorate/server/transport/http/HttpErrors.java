@@ -28,9 +28,12 @@ final class HttpErrors {
    * @param outcome whether a write took effect: NOT_APPLIED, APPLIED or UNKNOWN
    * @param node the name of the node that produced the error
    * @param leader the gRPC address of the leader, if the node knows it
+   * @param currentRevision for a failed condition, the actual revision, which is "0" if the key or
+   *     document does not exist
+   * @param currentVersion for a failed condition, the actual version
    */
   record Failure(
-      String error, String code, String outcome, @Nullable String node, @Nullable String leader) {}
+      String error, String code, String outcome, @Nullable String node, @Nullable String leader, @Nullable String currentRevision, @Nullable Long currentVersion) {}
 
   HttpReply toReply(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);
@@ -43,9 +46,12 @@ final class HttpErrors {
               rejection.code().name(),
               Outcome.NOT_APPLIED.name(),
               null,
+              null,
+              null,
               null));
     }
     Error error = errors.toError(cause);
+    boolean condition = error.getCode() == ErrorCode.PRECONDITION_FAILED;
     return HttpReply.json(
         status(error),
         headers(error),
@@ -54,7 +60,9 @@ final class HttpErrors {
             error.getCode().name(),
             error.getOutcome().name(),
             emptyToNull(error.getNode()),
-            emptyToNull(error.getLeader())));
+            emptyToNull(error.getLeader()),
+            condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
+            condition ? error.getCurrentVersion() : null));
   }
 
   private static Map<String, String> headers(Error error) {

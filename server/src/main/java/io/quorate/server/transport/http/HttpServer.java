@@ -92,6 +92,9 @@ public final class HttpServer implements AutoCloseable {
                 NodeStatus.class,
                 status)));
     KvRequestExecutor requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
+    routes.addAll(KeyRoutesV1.all());
+    routes.addAll(TransactionRoutes.all());
+    routes.addAll(LeaseRoutes.all());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -284,7 +285,10 @@ final class Json {
   }
 
   static String name(RecordComponent component) {
-    return PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName());
+    JsonProperty explicit = component.getAccessor().getAnnotation(JsonProperty.class);
+    return explicit != null
+        ? explicit.value()
+        : PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName());
   }
 
   static @Nullable Object value(RecordComponent component, Object fields) {

@@ -55,6 +55,14 @@ final class JsonFields {
     return value;
   }
 
+  /** Checks that the integer in the field with the given name is greater than 0. */
+  static long positive(String name, long value) {
+    if (value <= 0) {
+      throw HttpException.invalid("\"%s\" must be positive; found %d".formatted(name, value));
+    }
+    return value;
+  }
+
   /** Returns the bytes as text, or null if they are not valid UTF-8. */
   static @Nullable String text(ByteString bytes) {
     return bytes.isValidUtf8() ? bytes.toStringUtf8() : null;

@@ -38,7 +38,7 @@ final class OpenApiSchemas {
 
   /** Returns a reference to a new schema that has the given record components as its fields. */
   ObjectNode define(String name, List<RecordComponent> components) {
-    return reference(name, name, "", schema -> addFields(schema, components));
+    return reference(name, name, "", schema -> addFields(schema, components, true));
   }
 
   ObjectNode of(RecordComponent component) {
@@ -101,13 +101,18 @@ final class OpenApiSchemas {
         record,
         record.getSimpleName(),
         owner == null ? "Http" : owner.getSimpleName().replace("Routes", ""),
-        schema -> addFields(schema, Json.components(record)));
+        schema -> addFields(schema, Json.components(record), true));
   }
 
-  private void addFields(ObjectNode schema, List<RecordComponent> components) {
+  /**
+   * Adds record components to an object schema.
+   *
+   * @param present false if the components belong to an unwrapped record that may be null
+   */
+  private void addFields(ObjectNode schema, List<RecordComponent> components, boolean present) {
     for (RecordComponent component : components) {
       if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
-        addFields(schema, Json.components(component.getType()));
+        addFields(schema, Json.components(component.getType()), !Json.isOptional(component));
         continue;
       }
       JsonInclude include = component.getDeclaringRecord().getAnnotation(JsonInclude.class);
@@ -118,7 +123,7 @@ final class OpenApiSchemas {
           schema,
           Json.name(component),
           writesNulls && optional ? nullable(field) : field,
-          writesNulls || !optional);
+          present && (writesNulls || !optional));
     }
   }
 

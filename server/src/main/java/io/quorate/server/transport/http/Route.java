@@ -231,10 +231,17 @@ record Route<Q, A>(
     return !components(Location.BODY).isEmpty();
   }
 
-  /** Returns the components of the request record that come from one part of the request. */
+  /**
+   * Returns the components of the request record that come from one part of the request. A path
+   * parameter has no base64 alternative, so that component is left out.
+   */
   List<RecordComponent> components(Location location) {
     return Json.components(requestType).stream()
         .filter(component -> locationOf(component) == location)
+        .filter(
+            component ->
+                location != Location.QUERY
+                    || !path.contains("{" + Json.name(component).replace("_base64", "") + "}"))
         .toList();
   }
 
