@@ -21,13 +21,15 @@ final class ExchangeHandler extends Handler.Abstract {
   private final HttpConfig config;
   private final HttpErrors errors;
   private final KvRequestExecutor requests;
+  private final LeaderRedirects redirects;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors, KvRequestExecutor requests) {
+  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors, KvRequestExecutor requests, LeaderRedirects redirects) {
     this.router = router;
     this.config = config;
     this.errors = errors;
     this.requests = requests;
+    this.redirects = redirects;
   }
 
   /** Returns the number of requests whose response has not been sent yet. */
@@ -72,6 +74,7 @@ final class ExchangeHandler extends Handler.Abstract {
         config,
         errors,
         requests,
+        redirects,
         memory,
         request,
         response,

@@ -53,6 +53,11 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
     return new HttpReply(status, headers, "application/json", Json.chunks(fields, reserve));
   }
 
+  /** Returns a response with the same body that asks the client to repeat its request elsewhere. */
+  HttpReply redirectTo(String url) {
+    return new HttpReply(307, Map.of("Location", url), type, body);
+  }
+
   /** Returns the size of the body in bytes. */
   long size() {
     return body.stream().mapToLong(ByteBuffer::capacity).sum();

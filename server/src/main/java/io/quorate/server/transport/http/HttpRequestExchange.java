@@ -50,6 +50,7 @@ final class HttpRequestExchange {
   private final HttpConfig config;
   private final HttpErrors errors;
   private final KvRequestExecutor requests;
+  private final LeaderRedirects redirects;
   private final RequestMemoryLimiter.Reservation memory;
   private final Request request;
   private final Response response;
@@ -60,6 +61,7 @@ final class HttpRequestExchange {
       HttpConfig config,
       HttpErrors errors,
       KvRequestExecutor requests,
+      LeaderRedirects redirects,
       RequestMemoryLimiter.Reservation memory,
       Request request,
       Response response,
@@ -67,6 +69,7 @@ final class HttpRequestExchange {
     this.config = config;
     this.errors = errors;
     this.requests = requests;
+    this.redirects = redirects;
     this.memory = memory;
     this.request = request;
     this.response = response;
@@ -107,8 +110,23 @@ final class HttpRequestExchange {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
     Authorizer.Registration slot = config.access().admit(route, caller);
-    return AsyncCalls.call(() -> dispatch(route, match.parameters(), caller))
-        .whenComplete((_, _) -> slot.close());
+    CompletableFuture<HttpReply> reply =
+        AsyncCalls.call(() -> dispatch(route, match.parameters(), caller))
+            .whenComplete((_, _) -> slot.close());
+    return route.kind() == Route.Kind.UNVERSIONED
+        ? reply
+        : reply.exceptionallyCompose(this::redirectOrFail);
+  }
+
+  /** Returns the error response, with status 307 if the leader can serve the request instead. */
+  private CompletableFuture<HttpReply> redirectOrFail(Throwable failure) {
+    HttpReply error = errors.toReply(failure);
+    String scheme = tlsSession() == null ? "http://" : "https://";
+    String target = request.getHttpURI().getPathQuery();
+    return redirects
+        .targetFor(failure)
+        .thenApply(
+            leader -> leader.map(host -> error.redirectTo(scheme + host + target)).orElse(error));
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(

@@ -115,7 +115,7 @@ public final class HttpServer implements AutoCloseable {
             "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
-    this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors), requests);
+    this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors), requests, new LeaderRedirects(group::cluster, status));
   }
 
   /**
