@@ -62,7 +62,7 @@ public record NodeConfig(
    */
   public record Node(String name, Path dataDir, IntendedRole role, String region) {}
 
-  public record Listen(String host, int grpcPort, int raftPort, int httpPort) {}
+  public record Listen(String host, int grpcPort, int raftPort, int httpPort, List<String> httpAllowedHosts) {}
 
   /**
    * The replication mode, and the thresholds by which the health of replicas is reported.
@@ -352,7 +352,8 @@ public record NodeConfig(
             settings.get(SettingCatalog.LISTEN_HOST),
             settings.get(SettingCatalog.LISTEN_GRPC_PORT),
             settings.get(SettingCatalog.LISTEN_RAFT_PORT),
-            settings.get(SettingCatalog.LISTEN_HTTP_PORT)),
+            settings.get(SettingCatalog.LISTEN_HTTP_PORT),
+            settings.get(SettingCatalog.LISTEN_HTTP_ALLOWED_HOSTS)),
         settings.get(SettingCatalog.ADVERTISE_HOST),
         settings.get(SettingCatalog.MEMBERS),
         settings.get(SettingCatalog.PRESET),

@@ -105,6 +105,14 @@ final class SettingCatalog {
       port("raft", 1, "The port for Raft traffic between nodes.");
   static final Setting<Integer> LISTEN_HTTP_PORT =
       port("http", 2, "The port of the HTTP API for keys, health checks, metrics and status.");
+  static final Setting<List<String>> LISTEN_HTTP_ALLOWED_HOSTS =
+      constant(
+          "listen.http_allowed_hosts",
+          SettingTypes.HOSTS,
+          List.of(),
+          "The host names, besides advertise_host and localhost, by which browsers and proxies"
+              + " address the HTTP port, such as the name of an ingress. The list protects against"
+              + " DNS rebinding.");
   static final Setting<String> ADVERTISE_HOST =
       byRole(
           "advertise_host",

@@ -123,6 +123,19 @@ final class SettingTypes {
                   : Stream.of(text.split(",", -1)).map(String::strip).map(Address::parse).toList(),
           addresses -> addresses.stream().map(Address::toString).collect(Collectors.joining(",")));
 
+  /** A comma-separated list of hosts, which may also be given as a YAML list. */
+  static final SettingType<List<String>> HOSTS =
+      new SettingType<List<String>>(
+              "",
+              text ->
+                  text.isBlank()
+                      ? List.of()
+                      : Stream.of(text.split(",", -1)).map(String::strip).toList(),
+              hosts -> String.join(",", hosts))
+          .where(
+              "a comma-separated list of host names without ports",
+              hosts -> hosts.stream().allMatch(HostNames::isValidHost));
+
   private SettingTypes() {}
 
   /** Returns whether error messages must omit an invalid value of this type. */

@@ -59,7 +59,7 @@ class ReplicationSettingsStoreTest {
     NodeConfig next = start();
     assertEquals(ReplicationRole.PRIMARY, next.replication().role());
     assertEquals(Duration.ofSeconds(5), next.replication().heartbeatInterval());
-    assertEquals(new NodeConfig.Listen("0.0.0.0", 7001, 7002, 7003), next.listen());
+    assertEquals(new NodeConfig.Listen("0.0.0.0", 7001, 7002, 7003, List.of()), next.listen());
     assertTrue(
         ConfigExplainer.explain(null, Map.of("QUORATE_INSECURE", "true"), flags, WriteRate.ASSUMED)
             .matches("(?s).*\nlisten.base_port +7001 +\\S+configured.yaml:\\d\n.*"));

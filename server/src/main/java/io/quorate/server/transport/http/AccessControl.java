@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param local whether the port is reachable only from this machine
  * @param insecure whether remote clients may modify state without credentials while access control
  *     is off
- * @param host the host name that this node advertises
+ * @param hosts the names by which clients may address this node, besides localhost and IP addresses
  */
-public record AccessControl(Authorizer authorizer, boolean local, boolean insecure, String host) {
+public record AccessControl(Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
   /**
    * Checks that a request is allowed, and returns the caller with its verified identity.
    *
@@ -35,9 +35,9 @@ public record AccessControl(Authorizer authorizer, boolean local, boolean insecu
         && hostHeader != null
         && !isOwnHost(hostHeader)) {
       throw forbidden(
-          "this port accepts only local requests; connect via localhost or an IP address, or set"
-              + " advertise_host to "
-              + hostHeader);
+          "this port accepts only local requests; connect via localhost or an IP address, or add "
+              + hostName(hostHeader)
+              + " to listen.http_allowed_hosts");
     }
     if (route.mutating()) {
       checkOrigin(hostHeader, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
@@ -92,16 +92,24 @@ public record AccessControl(Authorizer authorizer, boolean local, boolean insecu
         (site != null && !List.of("same-origin", "none").contains(site))
             || (origin != null
                 && (hostHeader == null
-                    || !List.of("http://" + hostHeader, "https://" + hostHeader).contains(origin)
-                    || !isOwnHost(hostHeader)));
+                    || !List.of("http://" + hostHeader, "https://" + hostHeader).contains(origin)));
     if (crossOrigin) {
       throw forbidden("cross-origin requests are not allowed to modify state");
     }
+    if (origin != null && hostHeader != null && !isOwnHost(hostHeader)) {
+      throw forbidden(
+          "pages from %s are not allowed to modify state; if that is a name of this node, add it to listen.http_allowed_hosts"
+              .formatted(hostName(hostHeader)));
+    }
+  }
+
+  private static String hostName(String hostHeader) {
+    return hostHeader.replaceFirst(":[0-9]*$", "");
   }
 
   private boolean isOwnHost(String hostHeader) {
-    String name = hostHeader.replaceFirst(":[0-9]*$", "");
-    if (name.equalsIgnoreCase("localhost") || name.equalsIgnoreCase(host)) {
+    String name = hostName(hostHeader);
+    if (name.equalsIgnoreCase("localhost") || hosts.stream().anyMatch(name::equalsIgnoreCase)) {
       return true;
     }
     try {

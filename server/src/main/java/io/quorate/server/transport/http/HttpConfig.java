@@ -1,5 +1,7 @@
 package io.quorate.server.transport.http;
 
+import java.util.List;
+import java.util.stream.Stream;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
@@ -28,11 +30,14 @@ public record HttpConfig(
 
   public static HttpConfig of(
       NodeConfig config, TransportSecurity security, Authorizer authorizer) {
+    List<String> hosts =
+        Stream.concat(Stream.of(config.advertiseHost()), config.listen().httpAllowedHosts().stream())
+            .toList();
     return new HttpConfig(
         config.listen().host(),
         config.listen().httpPort(),
         security,
-        new AccessControl(authorizer, config.isLocal(), config.insecure(), config.advertiseHost()),
+        new AccessControl(authorizer, config.isLocal(), config.insecure(), hosts),
         DEFAULT_CLIENT_TIMEOUT,
         config.limits().messageBytes(),
         config.bindAddress(),

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromotionReply;
@@ -79,6 +80,12 @@ public final class HttpServer implements AutoCloseable {
                 ProbeReply.Ready.class,
                 health::notReadyReason,
                 ProbeReply.Ready::of),
+            probe(
+                "/health",
+                "the readiness probe under the name that many tools expect",
+                ProbeReply.Health.class,
+                health::notReadyReason,
+                ProbeReply.Health::of),
             probe(
                 "/writable",
                 "writability probe: returns 200 if this node is ready and the cluster is writable",
@@ -234,6 +241,13 @@ public final class HttpServer implements AutoCloseable {
     record Ready(boolean ready, @Nullable String reason) implements ProbeReply {
       static Ready of(Optional<String> failureReason) {
         return new Ready(failureReason.isEmpty(), failureReason.orElse(null));
+      }
+    }
+
+    record Health(@JsonProperty("status") String state, @Nullable String reason) implements ProbeReply {
+      static Health of(Optional<String> failureReason) {
+        return new Health(
+            failureReason.isEmpty() ? "healthy" : "unhealthy", failureReason.orElse(null));
       }
     }
 

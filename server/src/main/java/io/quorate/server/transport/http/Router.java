@@ -91,7 +91,9 @@ final class Router {
       }
       Map<String, String> parameters = template.match(path);
       if (parameters != null) {
-        if (template.route.method().equals(wanted)) {
+        // HAProxy sends its health checks with OPTIONS by default.
+        if (template.route.method().equals(wanted)
+            || (template.route.rule() == Rule.PUBLIC && method.equals("OPTIONS"))) {
           return new Match(
               template.route, Map.copyOf(Maps.transformValues(parameters, Router::decode)));
         }

@@ -17,7 +17,7 @@ import java.util.Optional;
 final class FakeNode implements NodeHealth {
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
   static final AccessControl LOCAL_ACCESS =
-      new AccessControl(Authorizer.DISABLED, true, false, "n1.test");
+      new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
 
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;

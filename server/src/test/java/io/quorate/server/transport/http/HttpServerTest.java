@@ -195,6 +195,15 @@ class HttpServerTest {
   }
 
   @Test
+  void probesAnswerOptionsLikeGet() throws Exception {
+    var options =
+        HttpRequest.newBuilder(uri("/health")).method("OPTIONS", BodyPublishers.noBody()).build();
+    assertEquals("{\"status\":\"healthy\"}", client.send(options, BodyHandlers.ofString()).body());
+    health.notReady = Optional.of("no leader is known");
+    assertEquals(503, client.send(options, BodyHandlers.ofString()).statusCode());
+  }
+
+  @Test
   void probesAcceptHeadAndATrailingSlash() throws Exception {
     health.notReady = Optional.of("no leader is known");
     HttpResponse<String> response =

@@ -205,9 +205,9 @@ class KeyRoutesTest {
 
   @Test
   void rejectsRemoteChangesWithoutCredentialsUnlessInsecure() throws Exception {
-    restart(new AccessControl(Authorizer.DISABLED, false, false, "n1.test"));
+    restart(new AccessControl(Authorizer.DISABLED, false, false, List.of("n1.test")));
     assertTrue(error(request("/kv/del/k").DELETE(), 403).contains("insecure: true"));
-    restart(new AccessControl(Authorizer.DISABLED, false, true, "n1.test"));
+    restart(new AccessControl(Authorizer.DISABLED, false, true, List.of("n1.test")));
     send(request("/kv/del/k").DELETE(), 200);
   }
 
@@ -245,12 +245,30 @@ class KeyRoutesTest {
     assertEquals("200", get("/livez", "any.name"));
   }
 
+  @Test
+  void pagesFromAnAllowedHostMayModifyState() throws Exception {
+    restart(new AccessControl(Authorizer.DISABLED, false, true, List.of("n1.test", "db.example")));
+    String page = "%s\r\nOrigin: https://%<s\r\nSec-Fetch-Site: same-origin";
+    assertEquals("200", statusOf("DELETE /kv/del/k", page.formatted("db.example")));
+    assertEquals("403", statusOf("DELETE /kv/del/k", page.formatted("other.example")));
+  }
+
+  @Test
+  void acceptsANumberAsTheWriteConcern() throws Exception {
+    post("{\"key\":\"k\",\"value\":\"v\",\"concern\":2}", 200);
+    assertEquals(2, keys.writes.getFirst().getConcern().getMembers());
+  }
+
   private String get(String path, String host) throws Exception {
+    return statusOf("GET " + path, host);
+  }
+
+  private String statusOf(String request, String host) throws Exception {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket
           .getOutputStream()
           .write(
-              ("GET " + path + " HTTP/1.1\r\nConnection: close\r\nHost: " + host + "\r\n\r\n")
+              (request + " HTTP/1.1\r\nConnection: close\r\nHost: " + host + "\r\n\r\n")
                   .getBytes(UTF_8));
       return new String(socket.getInputStream().readAllBytes(), UTF_8)
           .substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length());
