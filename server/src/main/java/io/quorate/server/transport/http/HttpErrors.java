@@ -51,18 +51,24 @@ final class HttpErrors {
               null));
     }
     Error error = errors.toError(cause);
+    return HttpReply.json(status(error), headers(error), toFailure(error));
+  }
+
+  /** Returns the description of an error that occurs after the response's status has been sent. */
+  Failure toFailure(Throwable failure) {
+    return toFailure(errors.toError(ExceptionCauses.of(failure)));
+  }
+
+  private static Failure toFailure(Error error) {
     boolean condition = error.getCode() == ErrorCode.PRECONDITION_FAILED;
-    return HttpReply.json(
-        status(error),
-        headers(error),
-        new Failure(
-            error.getMessage(),
-            error.getCode().name(),
-            error.getOutcome().name(),
-            emptyToNull(error.getNode()),
-            emptyToNull(error.getLeader()),
-            condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
-            condition ? error.getCurrentVersion() : null));
+    return new Failure(
+        error.getMessage(),
+        error.getCode().name(),
+        error.getOutcome().name(),
+        emptyToNull(error.getNode()),
+        emptyToNull(error.getLeader()),
+        condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
+        condition ? error.getCurrentVersion() : null);
   }
 
   private static Map<String, String> headers(Error error) {

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -12,13 +13,18 @@ import java.util.function.LongConsumer;
  *
  * @param body the content, split into small chunks because the JDK copies each buffer into direct
  *     memory to send it
+ * @param events the source of the content if it is an event stream; the body is then empty
  */
-record HttpReply(int status, Map<String, String> headers, String type, List<ByteBuffer> body) {
+record HttpReply(int status, Map<String, String> headers, String type, List<ByteBuffer> body, @Nullable EventSource events) {
   /**
    * The content type of the Prometheus text format. Metrics are the only responses that are not
    * JSON.
    */
   private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
+
+  /** The headers that keep caches and nginx from holding back the events of a stream. */
+  private static final Map<String, String> UNBUFFERED =
+      Map.of("Cache-Control", "no-store", "X-Accel-Buffering", "no");
 
   /** A response body that determines its own HTTP status code, such as a failed health probe. */
   interface WithStatus {
@@ -26,7 +32,7 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
   }
 
   /**
-   * Encodes the result of a route, which is a record, a protobuf message or text.
+   * Encodes the result of a route, which is a record, a protobuf message, an event source or text.
    *
    * @param reserve a callback that receives the size of each JSON chunk and may throw to abort
    */
@@ -37,7 +43,9 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
               status,
               Map.of(),
               METRICS,
-              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))));
+              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))), null);
+      case EventSource events ->
+          new HttpReply(status, UNBUFFERED, EventStreamWriter.MEDIA_TYPE, List.of(), events);
       case Message message -> json(status, Map.of(), ProtoJson.of(message), reserve);
       case WithStatus fields -> json(fields.status(), Map.of(), fields, reserve);
       default -> json(status, Map.of(), content, reserve);
@@ -50,12 +58,12 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
 
   private static HttpReply json(
       int status, Map<String, String> headers, Object fields, LongConsumer reserve) {
-    return new HttpReply(status, headers, "application/json", Json.chunks(fields, reserve));
+    return new HttpReply(status, headers, "application/json", Json.chunks(fields, reserve), null);
   }
 
   /** Returns a response with the same body that asks the client to repeat its request elsewhere. */
   HttpReply redirectTo(String url) {
-    return new HttpReply(307, Map.of("Location", url), type, body);
+    return new HttpReply(307, Map.of("Location", url), type, body, null);
   }
 
   /** Returns the size of the body in bytes. */

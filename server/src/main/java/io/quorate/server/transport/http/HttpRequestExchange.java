@@ -253,16 +253,29 @@ final class HttpRequestExchange {
   }
 
   private void send(HttpReply reply) {
+    response.setStatus(reply.status());
+    responseHeaders.forEach(response.getHeaders()::put);
+    reply.headers().forEach(response.getHeaders()::put);
+    response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
+    EventSource events = reply.events();
+    if (events == null) {
+      sendBody(reply);
+    } else if (request.getMethod().equals("HEAD")) {
+      // Nothing would be written, so the server would never notice that the client has left.
+      events.close();
+      callback.succeeded();
+    } else {
+      new EventStreamWriter(events, response, errors, memory, callback).start();
+    }
+  }
+
+  private void sendBody(HttpReply reply) {
     EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
     Scheduler.Task timeout =
         scheduleTimeout(
             () ->
                 client.close(
                     new TimeoutException("timed out waiting for the client to read the response")));
-    response.setStatus(reply.status());
-    responseHeaders.forEach(response.getHeaders()::put);
-    reply.headers().forEach(response.getHeaders()::put);
-    response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
     response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());
     Content.copy(
         Content.Source.from(reply.body().toArray(ByteBuffer[]::new)),

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
   private final KvAndClusterApiHolder group;
+  private final WatchRoutes watches;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
@@ -102,6 +103,9 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(KeyRoutesV1.all());
     routes.addAll(TransactionRoutes.all());
     routes.addAll(LeaseRoutes.all());
+    var longRequests = new LongRequestLimiter(JettyListener.MAX_CONNECTIONS / 2);
+    this.watches = new WatchRoutes(longRequests);
+    routes.addAll(watches.all());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(
@@ -194,16 +198,18 @@ public final class HttpServer implements AutoCloseable {
    */
   public void suspend() {
     group.clear();
+    watches.endStreams("this node has stopped serving; resume the watch from its last cursor");
   }
 
   /**
    * Disables the key-value and cluster endpoints, and blocks for up to {@code timeout} until
-   * in-flight requests have completed.
+   * in-flight requests have completed. Does not wait for event streams, whose clients may have
+   * stopped reading.
    */
   public void drain(Duration timeout) throws InterruptedException {
     suspend();
     Deadline deadline = Deadline.after(timeout);
-    while (exchanges.inFlight() > 0 && !deadline.isPast()) {
+    while (exchanges.inFlight() > watches.openStreams() && !deadline.isPast()) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }

@@ -18,7 +18,7 @@ final class JettyListener implements AutoCloseable {
   /**
    * The connection limit, which keeps HTTP clients from exhausting the process's file descriptors.
    */
-  private static final int MAX_CONNECTIONS =
+  static final int MAX_CONNECTIONS =
       Math.toIntExact(Math.min(1000, FileDescriptorBudget.ofThisProcess().limit() / 16));
 
   /**

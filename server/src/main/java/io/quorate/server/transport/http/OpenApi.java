@@ -133,6 +133,16 @@ final class OpenApi {
 
   private void addResult(ObjectNode response, Route<?, ?> route) {
     Class<?> type = route.responseType();
+    if (type == WatchEventSource.class) {
+      // OpenAPI 3.0 cannot describe a stream, so this is the schema of each event's data.
+      ObjectNode data = JsonNodeFactory.instance.objectNode();
+      data.putArray("anyOf")
+          .add(schemas.of(WatchEventSource.WatchChange.class))
+          .add(schemas.of(WatchEventSource.WatchMark.class))
+          .add(schemas.of(HttpErrors.Failure.class));
+      addContent(response, EventStreamWriter.MEDIA_TYPE, data);
+      return;
+    }
     addContent(
         response,
         type == String.class ? "text/plain" : "application/json",
