@@ -76,6 +76,7 @@ final class AccessCases {
     transactions();
     administration();
     http();
+    httpKeys();
   }
 
   private void keys() {
@@ -222,6 +223,27 @@ final class AccessCases {
     documents("update", "'id':'d','metadata':{'n':1}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
     documents("delete", "'ids':['d']", OK, WRITE_DOCUMENTS);
     documents("delete", "'ids':['d'],'filter':{'n':2}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
+  }
+
+  private void httpKeys() {
+    for (String key : List.of("/v1/keys/a/k", "/v1/key?key=a/k")) {
+      add(null, "GET " + key, OK, READ_KEYS);
+      add(null, "PUT " + key + " {'value':'v'}", OK, WRITE_KEYS);
+      add(null, "DELETE " + key, OK, WRITE_KEYS);
+    }
+    add(null, "PUT /v1/keys/a/k {'value':'v','if_revision':'1'}", FAILED, WRITE_KEYS, READ_KEYS);
+    add(null, "DELETE /v1/keys/a/k?return_previous=true", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "GET /v1/keys?prefix=a/", OK, READ_KEYS);
+    add(null, "DELETE /v1/keys?prefix=a/none", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "POST /v1/batch-get {'keys':['other/k','a/k']}", OK, READ_KEYS);
+    add(null, "POST /v1/transactions {'else':[{'delete':{'key':'a/k'}}]}", OK, WRITE_KEYS);
+    add(null, "POST /v1/leases {'ttl_ms':600000}", OK, WRITE_KEYS);
+    add(null, "GET /v1/leases", OK, WRITE_KEYS);
+    add(null, "GET /v1/leases/$LEASE", OK, WRITE_KEYS);
+    add(null, "POST /v1/leases/$LEASE/keep-alive", OK, WRITE_KEYS);
+    add(null, "DELETE /v1/leases/$LEASE", OK, WRITE_KEYS);
+    // A valid watch would never end, so the service rejects this one after authorizing it.
+    add(null, "GET /v1/watch?prefix=a/&cursor=x", REJECTED, READ_KEYS);
   }
 
   private void documents(String route, String fields, String result, Need... needs) {

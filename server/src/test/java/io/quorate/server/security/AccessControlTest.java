@@ -151,7 +151,7 @@ class AccessControlTest {
     for (var path : paths.properties()) {
       for (var method : path.getValue().properties()) {
         String route = method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey();
-        String pattern = route.replaceAll("\\{.*}", ".+") + "( .*)?";
+        String pattern = route.replaceAll("\\{.*}", ".+") + "([ ?].*)?";
         if (requests.stream().noneMatch(request -> request.matches(pattern))) {
           untested.add(route);
         }

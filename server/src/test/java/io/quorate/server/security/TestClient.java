@@ -177,7 +177,7 @@ record TestClient(
   Result request(String request) throws IOException, InterruptedException {
     HttpResponse<String> response = send(request);
     String code =
-        response.statusCode() == 200
+        response.statusCode() < 300
             ? "OK"
             : new ObjectMapper().readTree(response.body()).path("code").asText();
     return new Result(

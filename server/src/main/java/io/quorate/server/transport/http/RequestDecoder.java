@@ -35,6 +35,22 @@ final class RequestDecoder<Q> {
     }
     query.putAll(pathParameters);
     parameters = Json.parseParameters(query, route.requestType());
+    if (versioned) {
+      rejectBlank(query);
+    }
+  }
+
+  /**
+   * Rejects a number or flag that is empty or "null", which Jackson treats as absent. An unset
+   * variable in a script would otherwise make a conditional request unconditional.
+   */
+  private void rejectBlank(Map<String, String> query) {
+    for (RecordComponent component : route.components(Route.Location.QUERY)) {
+      String name = Json.name(component);
+      if (query.containsKey(name) && Json.value(component, parameters) == null) {
+        throw HttpException.invalid("query parameter \"" + name + "\" has no value");
+      }
+    }
   }
 
   /**
