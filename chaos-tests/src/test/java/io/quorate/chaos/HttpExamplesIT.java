@@ -1,5 +1,10 @@
 package io.quorate.chaos;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests HTTP compatibility by running the curl commands from the replication guides of other
- * products, such as Nexus, Synap and Vectorizer. Only hosts and ports are changed.
+ * Runs the curl commands from the HTTP API guide, and from the replication guides of other products
+ * such as Nexus, Synap and Vectorizer. Only hosts and ports are changed.
  */
 class HttpExamplesIT {
   @RegisterExtension
@@ -31,6 +36,31 @@ class HttpExamplesIT {
   private final Cluster cluster = SHARED.get();
   private final ClusterNode master = cluster.leader();
   private final List<ClusterNode> replicas = cluster.followers();
+
+  @Test
+  void theHttpApiGuideShowsTheActualOutput() throws IOException {
+    var guide = Files.readString(Path.of("..", "docs", "guides", "http-api.md"));
+    ConsoleExamples.verify(guide.replace("127.0.0.1:7402", replicas.getFirst().http()));
+  }
+
+  @Test
+  void theOpenApiDocumentPassesRedoclyLint(@TempDir Path directory) throws IOException {
+    var redocly = Path.of("target", "redocly", "node_modules", ".bin", "redocly").toAbsolutePath();
+    Privileged.require(
+        "the OpenAPI document",
+        Files.isExecutable(redocly) ? Optional.empty() : Optional.of("redocly is not installed"));
+    var document = directory.resolve("openapi.json");
+    Files.writeString(document, runCurl(master, "curl http://localhost:7402/openapi.json"));
+    var report =
+        Shell.run(
+            "env",
+            "REDOCLY_TELEMETRY=off",
+            "REDOCLY_SUPPRESS_UPDATE_NOTICE=true",
+            redocly.toString(),
+            "lint",
+            document.toString());
+    assertFalse(report.contains("warning"), report);
+  }
 
   @Test
   void rejectsUnsupportedReplicationRequests() throws IOException {

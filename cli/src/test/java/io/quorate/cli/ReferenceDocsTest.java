@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.server.transport.http.RouteTable;
 import static io.quorate.cli.docs.ReferencePage.table;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -42,6 +43,12 @@ class ReferenceDocsTest {
             .section("renamed", table(SettingTables.renamed(), "Former key", "Current key"));
     page.verify();
     assertDocumented(page, SettingTables.aliases());
+  }
+
+  @Test
+  void http() throws IOException {
+    var endpoints = table(RouteTable.rows(), "Endpoint", "Description", "Query", "Body");
+    new ReferencePage("http.md").section("endpoints", endpoints).verify();
   }
 
   @Test

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
   private final KvAndClusterApiHolder group;
+  private final List<Route<?, ?>> routes = new ArrayList<>();
   private final WatchRoutes watches;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
@@ -59,7 +60,6 @@ public final class HttpServer implements AutoCloseable {
       Function<PromotionRequest, PromotionReply> promotions) {
     this.config = config;
     this.group = new KvAndClusterApiHolder(unavailableReason);
-    List<Route<?, ?>> routes = new ArrayList<>();
     routes.addAll(
         List.of(
             Route.simpleGet(
@@ -212,6 +212,10 @@ public final class HttpServer implements AutoCloseable {
     while (exchanges.inFlight() > watches.openStreams() && !deadline.isPast()) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
+  }
+
+  List<Route<?, ?>> routes() {
+    return List.copyOf(routes);
   }
 
   /** Returns the bound port. The server must have been started. */

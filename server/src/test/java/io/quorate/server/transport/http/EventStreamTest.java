@@ -16,7 +16,6 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.Caller;
-import io.quorate.server.api.Credentials;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
@@ -191,7 +190,7 @@ class EventStreamTest {
   }
 
   private static Caller client(String address) {
-    return new Caller(Caller.Origin.CLIENT, address, Credentials.NONE);
+    return new Caller(Caller.Origin.CLIENT, address);
   }
 
   /** Opens a watch with hundreds of megabytes of events, and never reads them. */
