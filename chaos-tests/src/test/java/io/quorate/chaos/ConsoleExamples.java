@@ -56,7 +56,8 @@ final class ConsoleExamples {
       var actual = outputs[i].strip();
       assertTrue(
           example.expected().matcher(withoutRevisions(actual)).matches(),
-          "%s%nshould print%n%s%nbut printed%n%s".formatted(example.command, example.output, actual));
+          "%s%nshould print%n%s%nbut printed%n%s"
+              .formatted(example.command, example.output, actual));
     }
   }
 

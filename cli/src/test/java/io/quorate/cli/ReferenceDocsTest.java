@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.server.transport.http.RouteTable;
 import static io.quorate.cli.docs.ReferencePage.table;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +9,7 @@ import io.quorate.cli.docs.ErrorTables;
 import io.quorate.cli.docs.MetricTable;
 import io.quorate.cli.docs.ReferencePage;
 import io.quorate.server.config.SettingTables;
+import io.quorate.server.transport.http.RouteTable;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;

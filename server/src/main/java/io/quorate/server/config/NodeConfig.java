@@ -62,7 +62,8 @@ public record NodeConfig(
    */
   public record Node(String name, Path dataDir, IntendedRole role, String region) {}
 
-  public record Listen(String host, int grpcPort, int raftPort, int httpPort, List<String> httpAllowedHosts) {}
+  public record Listen(
+      String host, int grpcPort, int raftPort, int httpPort, List<String> httpAllowedHosts) {}
 
   /**
    * The replication mode, and the thresholds by which the health of replicas is reported.

@@ -119,7 +119,8 @@ class ReplicationConfigTest {
                   heartbeat_interval_ms: 1000
                   max_lag_ms: 10000
                 """);
-    assertEquals(new NodeConfig.Listen("0.0.0.0", 15501, 15502, 15500, List.of()), primary.listen());
+    assertEquals(
+        new NodeConfig.Listen("0.0.0.0", 15501, 15502, 15500, List.of()), primary.listen());
     assertEquals(Duration.ofSeconds(10), primary.replication().maxLag());
     NodeConfig replica =
         file(

@@ -81,7 +81,8 @@ class AccessControlTest {
           AuthGrpc.getServiceDescriptor(),
           SnapshotsGrpc.getServiceDescriptor(),
           ServerReflectionGrpc.getServiceDescriptor());
-  private static final List<String> PROBES = List.of("GET /livez", "GET /readyz", "GET /health", "GET /writable");
+  private static final List<String> PROBES =
+      List.of("GET /livez", "GET /readyz", "GET /health", "GET /writable");
 
   private final SecuredCluster cluster = new SecuredCluster();
   private final List<Case> cases = new AccessCases().all;

@@ -1,10 +1,10 @@
 package io.quorate.server.transport.http;
 
-import java.lang.reflect.Proxy;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -24,7 +24,9 @@ public final class RouteTable {
     var health =
         (NodeHealth)
             Proxy.newProxyInstance(
-                RouteTable.class.getClassLoader(), new Class<?>[] {NodeHealth.class}, (_, _, _) -> null);
+                RouteTable.class.getClassLoader(),
+                new Class<?>[] {NodeHealth.class},
+                (_, _, _) -> null);
     try (var server = new HttpServer(config, null, null, health, null, null, null, null)) {
       return server.routes().stream()
           .filter(route -> route.kind() != Route.Kind.UNVERSIONED)

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     is off
  * @param hosts the names by which clients may address this node, besides localhost and IP addresses
  */
-public record AccessControl(Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
+public record AccessControl(
+    Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
   /**
    * Checks that a request is allowed, and returns the caller with its verified identity.
    *

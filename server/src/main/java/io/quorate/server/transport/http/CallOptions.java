@@ -98,7 +98,9 @@ record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern, int ti
     if (consistency == Consistency.AT_LEAST && !options.hasToken()) {
       throw HttpException.invalid("consistency at-least requires \"token\"");
     }
-    if (token != null && consistency != Consistency.AT_LEAST && consistency != Consistency.SESSION) {
+    if (token != null
+        && consistency != Consistency.AT_LEAST
+        && consistency != Consistency.SESSION) {
       throw HttpException.invalid(
           "\"token\" requires consistency session or at-least; found " + level);
     }

@@ -11,11 +11,12 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Writes an {@link EventSource} to a response as server-sent events. It takes more events only after
- * the previous write has completed, so a slow client holds one small batch and no thread. Jetty's
- * idle timeout fails a write that makes no progress, which ends the stream.
+ * Writes an {@link EventSource} to a response as server-sent events. It takes more events only
+ * after the previous write has completed, so a slow client holds one small batch and no thread.
+ * Jetty's idle timeout fails a write that makes no progress, which ends the stream.
  *
- * <p>At most one step runs or waits for its write at a time, so only the wake-up state needs a lock.
+ * <p>At most one step runs or waits for its write at a time, so only the wake-up state needs a
+ * lock.
  */
 final class EventStreamWriter {
   static final String MEDIA_TYPE = "text/event-stream";

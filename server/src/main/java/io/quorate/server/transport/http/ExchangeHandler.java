@@ -24,7 +24,12 @@ final class ExchangeHandler extends Handler.Abstract {
   private final LeaderRedirects redirects;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  ExchangeHandler(Router router, HttpConfig config, HttpErrors errors, KvRequestExecutor requests, LeaderRedirects redirects) {
+  ExchangeHandler(
+      Router router,
+      HttpConfig config,
+      HttpErrors errors,
+      KvRequestExecutor requests,
+      LeaderRedirects redirects) {
     this.router = router;
     this.config = config;
     this.errors = errors;

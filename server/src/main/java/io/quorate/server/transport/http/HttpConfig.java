@@ -1,11 +1,11 @@
 package io.quorate.server.transport.http;
 
-import java.util.List;
-import java.util.stream.Stream;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The settings of the HTTP server, and the replication settings that its endpoints report.
@@ -31,7 +31,8 @@ public record HttpConfig(
   public static HttpConfig of(
       NodeConfig config, TransportSecurity security, Authorizer authorizer) {
     List<String> hosts =
-        Stream.concat(Stream.of(config.advertiseHost()), config.listen().httpAllowedHosts().stream())
+        Stream.concat(
+                Stream.of(config.advertiseHost()), config.listen().httpAllowedHosts().stream())
             .toList();
     return new HttpConfig(
         config.listen().host(),

@@ -33,7 +33,13 @@ final class HttpErrors {
    * @param currentVersion for a failed condition, the actual version
    */
   record Failure(
-      String error, String code, String outcome, @Nullable String node, @Nullable String leader, @Nullable String currentRevision, @Nullable Long currentVersion) {}
+      String error,
+      String code,
+      String outcome,
+      @Nullable String node,
+      @Nullable String leader,
+      @Nullable String currentRevision,
+      @Nullable Long currentVersion) {}
 
   HttpReply toReply(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);

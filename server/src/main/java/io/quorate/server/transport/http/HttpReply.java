@@ -1,12 +1,12 @@
 package io.quorate.server.transport.http;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP response.
@@ -15,7 +15,12 @@ import java.util.function.LongConsumer;
  *     memory to send it
  * @param events the source of the content if it is an event stream; the body is then empty
  */
-record HttpReply(int status, Map<String, String> headers, String type, List<ByteBuffer> body, @Nullable EventSource events) {
+record HttpReply(
+    int status,
+    Map<String, String> headers,
+    String type,
+    List<ByteBuffer> body,
+    @Nullable EventSource events) {
   /**
    * The content type of the Prometheus text format. Metrics are the only responses that are not
    * JSON.
@@ -43,7 +48,8 @@ record HttpReply(int status, Map<String, String> headers, String type, List<Byte
               status,
               Map.of(),
               METRICS,
-              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))), null);
+              List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))),
+              null);
       case EventSource events ->
           new HttpReply(status, UNBUFFERED, EventStreamWriter.MEDIA_TYPE, List.of(), events);
       case Message message -> json(status, Map.of(), ProtoJson.of(message), reserve);

@@ -126,7 +126,13 @@ public final class HttpServer implements AutoCloseable {
             "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
-    this.exchanges = new ExchangeHandler(Router.withIndex(routes), config, new HttpErrors(errors), requests, new LeaderRedirects(group::cluster, status));
+    this.exchanges =
+        new ExchangeHandler(
+            Router.withIndex(routes),
+            config,
+            new HttpErrors(errors),
+            requests,
+            new LeaderRedirects(group::cluster, status));
   }
 
   /**
@@ -254,7 +260,8 @@ public final class HttpServer implements AutoCloseable {
       }
     }
 
-    record Health(@JsonProperty("status") String state, @Nullable String reason) implements ProbeReply {
+    record Health(@JsonProperty("status") String state, @Nullable String reason)
+        implements ProbeReply {
       static Health of(Optional<String> failureReason) {
         return new Health(
             failureReason.isEmpty() ? "healthy" : "unhealthy", failureReason.orElse(null));

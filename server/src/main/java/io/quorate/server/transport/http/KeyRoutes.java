@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
@@ -44,7 +44,9 @@ final class KeyRoutes {
       @JsonPropertyDescription(
               "the time to live in seconds, after which the key is deleted; default: no expiry")
           @Nullable Long ttl,
-      @JsonPropertyDescription(KvRequestExecutor.CONCERN) @JsonDeserialize(using = JsonFields.StringOrInteger.class) @Nullable String concern) {}
+      @JsonPropertyDescription(KvRequestExecutor.CONCERN)
+          @JsonDeserialize(using = JsonFields.StringOrInteger.class)
+          @Nullable String concern) {}
 
   record SetReply(
       boolean success,

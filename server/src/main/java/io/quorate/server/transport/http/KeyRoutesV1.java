@@ -47,7 +47,8 @@ final class KeyRoutesV1 {
       @Nullable String value,
       @JsonPropertyDescription("replaces value for binary data") @Nullable String valueBase64,
       @JsonPropertyDescription(TTL) @Nullable Long ttlMs,
-      @JsonPropertyDescription("the ID of a lease whose end deletes the key") @Nullable String lease,
+      @JsonPropertyDescription("the ID of a lease whose end deletes the key")
+          @Nullable String lease,
       @JsonPropertyDescription(IF_REVISION) @Nullable String ifRevision,
       @JsonPropertyDescription(IF_VERSION) @Nullable Long ifVersion,
       @JsonPropertyDescription("whether the key must not exist") @Nullable Boolean ifAbsent,
@@ -131,7 +132,8 @@ final class KeyRoutesV1 {
 
   record BatchGet(
       @JsonPropertyDescription("at most 1000 keys") @Nullable List<String> keys,
-      @JsonPropertyDescription("replaces keys for binary keys") @Nullable List<String> keysBase64) {}
+      @JsonPropertyDescription("replaces keys for binary keys")
+          @Nullable List<String> keysBase64) {}
 
   record BatchGetResponse(
       @JsonPropertyDescription("the keys that exist, in the order of the request")
@@ -205,13 +207,14 @@ final class KeyRoutesV1 {
   }
 
   /**
-   * Returns the condition of a write, or null if it has none. An absent key has revision and version
-   * 0, whereas the protocol would treat 0 as no condition at all.
+   * Returns the condition of a write, or null if it has none. An absent key has revision and
+   * version 0, whereas the protocol would treat 0 as no condition at all.
    */
   private static @Nullable Precondition condition(
       @Nullable String revision, @Nullable Long version, @Nullable Boolean absent) {
     boolean mustBeAbsent = Boolean.TRUE.equals(absent);
-    int conditions = (revision == null ? 0 : 1) + (version == null ? 0 : 1) + (mustBeAbsent ? 1 : 0);
+    int conditions =
+        (revision == null ? 0 : 1) + (version == null ? 0 : 1) + (mustBeAbsent ? 1 : 0);
     if (conditions == 0) {
       return null;
     }

@@ -1,8 +1,8 @@
 package io.quorate.server.transport.http;
 
-import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * Finds the HTTP address to which a replica, mirror or witness redirects a request that it cannot
- * serve. The address comes from the cluster's status, so no client is sent to a leader that is known
- * to be unreachable. Thread-safe.
+ * serve. The address comes from the cluster's status, so no client is sent to a leader that is
+ * known to be unreachable. Thread-safe.
  */
 final class LeaderRedirects {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);

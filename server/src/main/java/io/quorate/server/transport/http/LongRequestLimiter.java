@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Limits the watches and lock waits on the HTTP port. Each occupies a connection for a long time, so
- * without a limit they could use up all connections and lock out health probes. Thread-safe.
+ * Limits the watches and lock waits on the HTTP port. Each occupies a connection for a long time,
+ * so without a limit they could use up all connections and lock out health probes. Thread-safe.
  */
 final class LongRequestLimiter {
   private final int maxTotal;

@@ -5,7 +5,9 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
 import org.jspecify.annotations.Nullable;
 
-/** The {@code header} field of every read under {@code /v1}, which reports how fresh the data is. */
+/**
+ * The {@code header} field of every read under {@code /v1}, which reports how fresh the data is.
+ */
 record ReadHeader(
     @JsonPropertyDescription("the name of the node that served the read") String node,
     @JsonPropertyDescription("the role of that node") String role,

@@ -1,13 +1,13 @@
 package io.quorate.server.transport.http;
 
 import com.google.common.base.Splitter;
-import java.util.Objects;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 

@@ -31,7 +31,8 @@ import java.util.function.Supplier;
  * @param statuses the status codes of a successful response; the first is the default
  * @param requestType the record type of the request; see {@link #locationOf}. Its constructor must
  *     accept null for every component
- * @param responseType the response type: a record, a protobuf message, an {@link EventSource}, or String for plain text
+ * @param responseType the response type: a record, a protobuf message, an {@link EventSource}, or
+ *     String for plain text
  */
 record Route<Q, A>(
     Rule rule,

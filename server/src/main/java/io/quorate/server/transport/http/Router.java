@@ -1,18 +1,18 @@
 package io.quorate.server.transport.http;
 
 import com.google.common.collect.Maps;
-import java.util.Comparator;
-import org.eclipse.jetty.http.pathmap.UriTemplatePathSpec;
-import org.jspecify.annotations.Nullable;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.security.Rule;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.eclipse.jetty.http.pathmap.UriTemplatePathSpec;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the route for an HTTP request by its method and path. Thread-safe. */
 final class Router {

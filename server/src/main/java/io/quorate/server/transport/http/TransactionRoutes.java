@@ -31,7 +31,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Defines the endpoint for transactions, which have the same JSON form as in {@code quorate txn}. */
+/**
+ * Defines the endpoint for transactions, which have the same JSON form as in {@code quorate txn}.
+ */
 final class TransactionRoutes {
   private TransactionRoutes() {}
 
@@ -223,7 +225,8 @@ final class TransactionRoutes {
         step.updateDocuments,
         step.deleteDocuments);
     TransactionOperation.Builder operation = TransactionOperation.newBuilder();
-    if (step.put instanceof PutStep put) {
+    if (step.put != null) {
+      PutStep put = step.put;
       operation.setPut(
           KeyRoutesV1.put(
                   JsonFields.bytes("key", put.key, put.keyBase64),
@@ -231,29 +234,35 @@ final class TransactionRoutes {
                   put.lease,
                   put.ttlMs)
               .setReturnPrevious(Boolean.TRUE.equals(put.previous)));
-    } else if (step.delete instanceof DeleteStep delete) {
+    } else if (step.delete != null) {
+      DeleteStep delete = step.delete;
       operation.setDelete(
           Delete.newBuilder()
               .setKey(JsonFields.bytes("key", delete.key, delete.keyBase64))
               .setReturnPrevious(Boolean.TRUE.equals(delete.previous)));
-    } else if (step.deleteRange instanceof KeyRoutesV1.DeleteKeys range) {
+    } else if (step.deleteRange != null) {
+      KeyRoutesV1.DeleteKeys range = step.deleteRange;
       operation.setDeleteRange(range.toDelete(range.limit()));
-    } else if (step.get instanceof KeyRoutesV1.GetKey get) {
+    } else if (step.get != null) {
+      KeyRoutesV1.GetKey get = step.get;
       operation.setGet(
           Get.newBuilder().setKey(JsonFields.bytes("key", get.key(), get.keyBase64())));
-    } else if (step.putDocuments instanceof PutDocumentsStep put) {
+    } else if (step.putDocuments != null) {
+      PutDocumentsStep put = step.putDocuments;
       operation.setPutDocuments(
           PutDocuments.newBuilder()
               .setCollection(put.collection)
               .addAllDocuments(put.documents.stream().map(TransactionRoutes::document).toList()));
-    } else if (step.updateDocuments instanceof UpdateDocumentsStep update) {
+    } else if (step.updateDocuments != null) {
+      UpdateDocumentsStep update = step.updateDocuments;
       operation.setUpdateDocuments(
           UpdateDocuments.newBuilder()
               .setCollection(update.collection)
               .addAllIds(update.ids)
               .setSet(DocumentRoutes.fields(update.set))
               .addAllUnset(orEmpty(update.unset)));
-    } else if (step.deleteDocuments instanceof DeleteDocumentsStep delete) {
+    } else if (step.deleteDocuments != null) {
+      DeleteDocumentsStep delete = step.deleteDocuments;
       operation.setDeleteDocuments(
           DeleteDocuments.newBuilder().setCollection(delete.collection).addAllIds(delete.ids));
     }

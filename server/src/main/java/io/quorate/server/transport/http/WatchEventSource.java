@@ -88,7 +88,8 @@ final class WatchEventSource implements EventSource {
   }
 
   private Iterator<Event> eventsOf(WatchResponse response) {
-    Iterator<Event> changes = Iterators.transform(response.getEventsList().iterator(), this::change);
+    Iterator<Event> changes =
+        Iterators.transform(response.getEventsList().iterator(), this::change);
     if (response.getEventsCount() > 0 && !response.getSnapshotComplete()) {
       return changes;
     }

@@ -95,7 +95,8 @@ final class WatchRoutes {
     ByteString key = JsonFields.optionalBytes("key", fields.key, fields.keyBase64);
     ByteString prefix = JsonFields.optionalBytes("prefix", fields.prefix, fields.prefixBase64);
     if (Stream.of(key, prefix, fields.collection).filter(Objects::nonNull).count() != 1) {
-      throw HttpException.invalid("a watch needs exactly one of \"key\", \"prefix\" and \"collection\"");
+      throw HttpException.invalid(
+          "a watch needs exactly one of \"key\", \"prefix\" and \"collection\"");
     }
     WatchRequest.Builder request =
         WatchRequest.newBuilder().setKeysOnly(Boolean.TRUE.equals(fields.keysOnly));
@@ -116,7 +117,8 @@ final class WatchRoutes {
       WatchRequest.Builder request, Watch fields, @Nullable String lastEventId) {
     boolean snapshot = Boolean.TRUE.equals(fields.snapshot);
     if ((snapshot ? 1 : 0) + (fields.cursor == null ? 0 : 1) + (fields.after == null ? 0 : 1) > 1) {
-      throw HttpException.invalid("only one of \"cursor\", \"snapshot\" and \"after\" may be given");
+      throw HttpException.invalid(
+          "only one of \"cursor\", \"snapshot\" and \"after\" may be given");
     }
     // A client that reconnects sends its original URL again, so the header takes precedence.
     String cursor = lastEventId == null || lastEventId.isEmpty() ? fields.cursor : lastEventId;

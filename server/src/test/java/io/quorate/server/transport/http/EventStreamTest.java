@@ -49,7 +49,9 @@ class EventStreamTest {
       WatchResponse.newBuilder()
           .addEvents(
               WatchEvent.newBuilder()
-                  .setKv(KeyValue.newBuilder().setValue(ByteString.copyFromUtf8("é\n".repeat(1 << 17)))))
+                  .setKv(
+                      KeyValue.newBuilder()
+                          .setValue(ByteString.copyFromUtf8("é\n".repeat(1 << 17)))))
           .build();
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -174,7 +176,8 @@ class EventStreamTest {
     var rejected = http.send(watch().build(), BodyHandlers.ofString());
     assertEquals(429, rejected.statusCode());
     assertTrue(rejected.body().contains("OVERLOADED"), rejected.body());
-    assertEquals(200, http.send(request("/v1/leases").build(), BodyHandlers.ofString()).statusCode());
+    assertEquals(
+        200, http.send(request("/v1/leases").build(), BodyHandlers.ofString()).statusCode());
     assertFalse(streams.stream().anyMatch(stream -> stream.closed));
   }
 

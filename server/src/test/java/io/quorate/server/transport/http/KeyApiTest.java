@@ -53,7 +53,8 @@ class KeyApiTest {
         startNode(
             directory,
             "n2",
-            Map.of("replication.role", "replica", "replication.primary_address", first.grpcAddress()));
+            Map.of(
+                "replication.role", "replica", "replication.primary_address", first.grpcAddress()));
     primaryUrl = "http://" + first.httpAddress();
     replicaUrl = "http://" + second.httpAddress();
     primary = new OpenApiClient(http, primaryUrl);
@@ -89,7 +90,8 @@ class KeyApiTest {
 
   @Test
   void aRevisionConditionDetectsARecreatedKey() throws Exception {
-    String first = text(primary.call("putKey", "{'key':'cas','value':'1','if_revision':'0'}"), "revision");
+    String first =
+        text(primary.call("putKey", "{'key':'cas','value':'1','if_revision':'0'}"), "revision");
     primary.fail(412, "putKey", "{'key':'cas','value':'x','if_revision':'0'}");
     primary.fail(412, "putKey", "{'key':'cas','value':'x','if_version':0}");
     primary.fail(412, "deleteKey", "{'key':'cas','if_revision':'0'}");
@@ -97,7 +99,8 @@ class KeyApiTest {
         "{'deleted':true,'previous':{'value':'1'}}",
         primary.call("deleteKey", "{'key':'cas','if_version':1,'return_previous':true}"));
     primary.fail(404, "getKey", "{'key':'cas'}");
-    String second = text(primary.call("putKey", "{'key':'cas','value':'2','if_absent':true}"), "revision");
+    String second =
+        text(primary.call("putKey", "{'key':'cas','value':'2','if_absent':true}"), "revision");
 
     String update = "{'key':'cas','value':'3','if_revision':'%s','return_previous':true}";
     assertFields(
@@ -150,7 +153,8 @@ class KeyApiTest {
     assertEquals(List.of("r0"), rest.get("items").findValuesAsText("key"));
     assertFalse(rest.at("/items/0").has("value"));
     assertEquals(
-        List.of("r0"), primary.call("batchGetKeys", "{'keys':['r/1','r0']}").findValuesAsText("key"));
+        List.of("r0"),
+        primary.call("batchGetKeys", "{'keys':['r/1','r0']}").findValuesAsText("key"));
   }
 
   @Test
@@ -344,7 +348,9 @@ class KeyApiTest {
     }
     return expected.isObject()
         ? actual.isObject()
-            && expected.propertyStream().allMatch(f -> contains(actual.path(f.getKey()), f.getValue()))
+            && expected
+                .propertyStream()
+                .allMatch(f -> contains(actual.path(f.getKey()), f.getValue()))
         : expected.equals(actual);
   }
 }

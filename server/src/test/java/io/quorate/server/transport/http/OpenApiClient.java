@@ -71,7 +71,8 @@ final class OpenApiClient {
     throw new AssertionError("no operation is named " + operationId);
   }
 
-  private HttpRequest request(String method, String template, JsonNode operation, ObjectNode fields) {
+  private HttpRequest request(
+      String method, String template, JsonNode operation, ObjectNode fields) {
     String path = template;
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     for (JsonNode parameter : operation.path("parameters")) {

@@ -242,7 +242,10 @@ class ReplicationRoutesTest {
           Schema.check(description, failure, json(response.body()), path.getKey());
         } else if (content.has("application/json")) {
           Schema.check(
-              description, content.at("/application~1json/schema"), json(response.body()), path.getKey());
+              description,
+              content.at("/application~1json/schema"),
+              json(response.body()),
+              path.getKey());
         } else {
           assertTrue(content.has("text/plain"), path.getKey());
         }

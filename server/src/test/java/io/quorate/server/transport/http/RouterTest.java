@@ -43,6 +43,7 @@ class RouterTest {
   @ParameterizedTest
   @CsvSource({"/v1/c/a/d", "/v1/c/a/d/", "/v1/c/a/d/x", "/v1/c/"})
   void aShorterRouteDoesNotCaptureAWrongMethod(String path) {
-    assertEquals(405, assertThrows(HttpException.class, () -> router.find("DELETE", path)).status());
+    assertEquals(
+        405, assertThrows(HttpException.class, () -> router.find("DELETE", path)).status());
   }
 }
