@@ -87,6 +87,8 @@ final class Call {
 
   boolean isLongRunning() {
     return request instanceof Request.Page
+        || (request instanceof Request.Write write
+            && write.operation().getPutDocuments().getEmbed())
         || (request instanceof Request.Read read && read.isLongRunning());
   }
 

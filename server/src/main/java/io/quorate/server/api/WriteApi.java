@@ -66,6 +66,17 @@ public interface WriteApi {
     };
   }
 
+  /** Returns whether the operation asks for vectors from a collection's embedder. */
+  static boolean needsEmbedding(Operation operation) {
+    if (!operation.hasTransaction()) {
+      return operation.getPutDocuments().getEmbed();
+    }
+    return Stream.of(
+            operation.getTransaction().getThenList(), operation.getTransaction().getOtherwiseList())
+        .flatMap(List::stream)
+        .anyMatch(step -> step.getPutDocuments().getEmbed());
+  }
+
   /**
    * Returns the total number of values in the document metadata and the filters of an operation.
    */

@@ -40,6 +40,7 @@ final class ConfigValidator {
     validator.checkRaft();
     validator.checkSizes();
     validator.checkArchive();
+    validator.checkEmbedder();
   }
 
   private void checkArchive() {
@@ -47,6 +48,16 @@ final class ConfigValidator {
         && get(BACKUP_ARCHIVE)
         && get(BACKUP_REPOSITORY).isEmpty()) {
       addProblem(BACKUP_ARCHIVE, "requires backup.repository, a directory or s3://BUCKET/PREFIX");
+    }
+  }
+
+  private void checkEmbedder() {
+    if (areResolved(EmbedderSettings.KEY_FILE, EmbedderSettings.KEY_URL)
+        && get(EmbedderSettings.KEY_FILE).isPresent()
+        && get(EmbedderSettings.KEY_URL).isEmpty()) {
+      addProblem(
+          EmbedderSettings.KEY_FILE,
+          "requires embedder.key_url, the URL prefix to which the key may be sent");
     }
   }
 

@@ -51,6 +51,7 @@ public record NodeConfig(
     Tls tls,
     Auth auth,
     Audit audit,
+    Embedder embedder,
     List<String> warnings,
     Set<String> explicitKeys,
     ConfigSources sources) {
@@ -262,6 +263,15 @@ public record NodeConfig(
   /** The audit log's file, and the size at which it is rotated. */
   public record Audit(Path path, long maxBytes) {}
 
+  /**
+   * The credentials and limits for calling the embedders of collections.
+   *
+   * @param keyUrl the URL prefix of the embedders that receive the key; not empty if there is a key
+   * @param maxRequests the maximum number of concurrent calls to one embedder
+   */
+  public record Embedder(
+      Optional<Path> keyFile, String keyUrl, Duration timeout, int maxRequests) {}
+
   public NodeConfig {
     members = List.copyOf(members);
     warnings = List.copyOf(warnings);
@@ -426,6 +436,7 @@ public record NodeConfig(
             settings.get(SecuritySettings.AUTH_MAX_STREAMS)),
         new Audit(
             settings.get(SettingCatalog.AUDIT_PATH), settings.get(SettingCatalog.AUDIT_MAX_BYTES)),
+        EmbedderSettings.of(settings),
         settings.warnings(),
         settings.explicit(),
         sources);

@@ -5,12 +5,16 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.ReadApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.replication.primary.InSyncSetManager;
+import io.quorate.server.request.embedding.Embedders;
+import io.quorate.server.request.embedding.EmbeddingReads;
+import io.quorate.server.request.embedding.EmbeddingWrites;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.LeaderReadIndex;
 import io.quorate.server.request.read.MemberReadSource;
@@ -41,6 +45,7 @@ final class RequestPipeline {
   final WatchManager watches;
 
   final WriteService writes;
+  private final Embedders embedders;
   private final GroupCoreComponents core;
 
   RequestPipeline(GroupCoreComponents core) {
@@ -55,6 +60,7 @@ final class RequestPipeline {
             AsyncCalls.VIRTUAL_THREADS));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
+    this.embedders = core.resources.add(new Embedders(core.config.embedder()));
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
     LeaderReadIndex readIndex =
         core.resources.add(new LeaderReadIndex(core.replicator, core.peerConnections));
@@ -137,9 +143,16 @@ final class RequestPipeline {
 
   KvApi api() {
     var rejector = new WitnessReadRejector(core.replicator);
-    return core.witness
-        ? new KvApi(writes, rejector, rejector)
-        : new KvApi(writes, reader, watches);
+    ReadApi reads = core.witness ? rejector : reader;
+    return new KvApi(
+        new EmbeddingWrites(writes, reads, embedders, this::proposesOrForwardsWrites),
+        new EmbeddingReads(reads, embedders),
+        core.witness ? rejector : watches);
+  }
+
+  private boolean proposesOrForwardsWrites() {
+    return core.replicator.leadership().isLeader()
+        || core.replicator.commitPolicy().forwardsWrites();
   }
 
   /**

@@ -25,6 +25,8 @@ import io.quorate.server.node.ServerNode;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.request.embedding.Embedders;
+import io.quorate.server.request.embedding.EmbeddingReads;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.watch.WatchManager;
@@ -313,7 +315,8 @@ public final class MirrorNode implements ServerNode {
         (writes, _, _) ->
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
-    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, reads, this::watch));
+    var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config.embedder())));
+    KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, embedding, this::watch));
     ReadApi metered = metrics.metered(decorated.reads());
     var api =
         new KvApi(

@@ -1,0 +1,5 @@
+/**
+ * The caller of embedding services that the client and the server share. This package is internal
+ * and not part of the client API.
+ */
+package io.quorate.embedding;

@@ -1,0 +1,152 @@
+package io.quorate.server.request.embedding;
+
+import com.google.common.base.Suppliers;
+import com.google.common.collect.Comparators;
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import io.quorate.embedding.EmbeddingClient;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.config.NodeConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Calls the embedders of collections with this node's credentials and limits. Errors never quote an
+ * embedder's response, because it may repeat the API key. Thread-safe.
+ */
+public final class Embedders implements AutoCloseable {
+  private static final int RETRY_AFTER_MS = 100;
+
+  private final NodeConfig.Embedder config;
+
+  /** The URLs of the calls in progress. Counting by URL isolates a slow embedder from others. */
+  private final Multiset<String> calls = ConcurrentHashMultiset.create();
+
+  private volatile boolean used;
+
+  /** Created on first use, because most nodes never need its threads and TLS context. */
+  private final Supplier<HttpClient> http =
+      Suppliers.memoize(
+          () -> {
+            used = true;
+            return EmbeddingClient.newHttpClient();
+          });
+
+  public Embedders(NodeConfig.Embedder config) {
+    this.config = config;
+  }
+
+  /**
+   * Returns one vector of the collection's dimension for each text. Blocks.
+   *
+   * @throws RequestException with code {@code EMBEDDER_FAILED} or {@code OVERLOADED}
+   */
+  List<float[]> embed(Collection collection, List<String> texts, Deadline deadline) {
+    String url = collection.getEmbedder().getUrl();
+    try {
+      if (calls.add(url, 1) >= config.maxRequests()) {
+        throw RequestException.overloaded(
+            RETRY_AFTER_MS,
+            "%d requests are already waiting for the embedder of collection \"%s\" (embedder.max_requests); retry later"
+                .formatted(config.maxRequests(), collection.getName()));
+      }
+      // Leave a fifth of the time for the write or the search, or for reporting the failure.
+      Duration timeout =
+          Comparators.min(config.timeout(), deadline.remaining().multipliedBy(4).dividedBy(5));
+      URI endpoint = endpoint(url);
+      String model = collection.getEmbedder().getModel();
+      List<float[]> vectors =
+          new EmbeddingClient(http.get(), endpoint, model, headers(endpoint), false)
+              .embed(texts, timeout);
+      for (float[] vector : vectors) {
+        if (vector.length != collection.getDimension()) {
+          throw new IOException(
+              "embedder %s returned a vector of %d dimensions, but the collection requires %d"
+                  .formatted(url, vector.length, collection.getDimension()));
+        }
+      }
+      return vectors;
+    } catch (IOException e) {
+      throw RequestException.of(
+          ErrorCode.EMBEDDER_FAILED,
+          Outcome.NOT_APPLIED,
+          "cannot embed text for collection \"%s\": %s"
+              .formatted(collection.getName(), e.getMessage()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw RequestException.unavailable("the node is stopping");
+    } finally {
+      calls.remove(url);
+    }
+  }
+
+  private static URI endpoint(String url) throws IOException {
+    try {
+      URI endpoint = URI.create(url);
+      if (url.matches("(?i)https?://.+") && endpoint.getHost() != null) {
+        return endpoint;
+      }
+    } catch (IllegalArgumentException _) {
+      // Reported below.
+    }
+    throw new IOException("the embedder's URL is not a valid HTTP or HTTPS URL");
+  }
+
+  private Map<String, String> headers(URI endpoint) throws IOException {
+    Path file = config.keyFile().orElse(null);
+    if (file == null || !isBelow(endpoint, URI.create(config.keyUrl()))) {
+      return Map.of();
+    }
+    String key;
+    try {
+      key = Files.readString(file).strip();
+    } catch (IOException e) {
+      throw new IOException(
+          "this node cannot read embedder.key_file (" + e.getClass().getSimpleName() + ")", e);
+    }
+    // The HTTP client would reject other characters with a message that quotes the key.
+    if (!key.matches("\\p{Graph}+")) {
+      throw new IOException("embedder.key_file must contain one word of printable ASCII");
+    }
+    return Map.of("Authorization", "Bearer " + key);
+  }
+
+  /**
+   * Returns whether the URL has the scheme, host and port of the prefix, and starts with its path
+   * segments. A path that a server might resolve to another location never matches.
+   */
+  static boolean isBelow(URI url, URI prefix) {
+    String path = url.getRawPath() + "/";
+    return url.getScheme().equalsIgnoreCase(prefix.getScheme())
+        && url.getHost().equalsIgnoreCase(prefix.getHost())
+        && port(url) == port(prefix)
+        && path.startsWith(prefix.getRawPath().replaceFirst("/?$", "/"))
+        && !path.contains("..")
+        && !path.contains("%");
+  }
+
+  private static int port(URI url) {
+    if (url.getPort() >= 0) {
+      return url.getPort();
+    }
+    return url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
+  }
+
+  @Override
+  public void close() {
+    if (used) {
+      http.get().shutdownNow();
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.quorate.server.request.embedding;
+
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** Replaces the {@code embed_text} of a search with its vector. Thread-safe; never blocks. */
+public record EmbeddingReads(ReadApi reads, Embedders embedders) implements ReadApi {
+  @Override
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    if (request.getSearchDocuments().getEmbedText().isEmpty()) {
+      return reads.read(request, context);
+    }
+    Deadline deadline = Deadline.ofRequest(request.getOptions().getTimeoutMs());
+    RequestContext limited = context.withDeadline(deadline.orEarlier(context.deadline()));
+    return AsyncCalls.callOn(
+        AsyncCalls.VIRTUAL_THREADS, () -> reads.read(embed(request, limited), limited));
+  }
+
+  private ReadRequest embed(ReadRequest request, RequestContext context) {
+    SearchDocuments search = request.getSearchDocuments();
+    if (search.getVectorCount() > 0) {
+      throw RequestException.invalid("a search takes a vector or a text to embed, but not both");
+    }
+    Collection collection =
+        collectionWithEmbedder(reads, search.getCollection(), request.getOptions(), context);
+    var embedded = search.toBuilder().clearEmbedText();
+    List<String> texts = List.of(search.getEmbedText());
+    for (float number : embedders.embed(collection, texts, context.deadline()).getFirst()) {
+      embedded.addVector(number);
+    }
+    return request.toBuilder().setSearchDocuments(embedded).build();
+  }
+
+  /** Reads the definition of a collection, which must have an embedder. Blocks. */
+  static Collection collectionWithEmbedder(
+      ReadApi reads, String name, ReadOptions options, RequestContext context) {
+    var request =
+        ReadRequest.newBuilder()
+            .setOptions(options)
+            .setListCollections(ListCollections.newBuilder().setName(name));
+    // An empty name would list all collections.
+    List<Collection> found =
+        name.isEmpty()
+            ? List.of()
+            : reads.read(request.build(), context).join().getCollections().getCollectionsList();
+    if (found.isEmpty()) {
+      throw RequestException.notFound("collection \"%s\" does not exist".formatted(name));
+    }
+    if (found.getFirst().getEmbedder().getUrl().isEmpty()) {
+      throw RequestException.invalid(
+          "collection \"%s\" has no embedder; send a vector, or ask an administrator to set one"
+              .formatted(name));
+    }
+    return found.getFirst();
+  }
+
+  @Override
+  public List<CompletableFuture<ReadReply>> readAll(
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+    return reads.readAll(gets, context, replyExecutor);
+  }
+
+  @Override
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return reads.scan(request, context);
+  }
+}
