@@ -1,0 +1,90 @@
+"""Applies the options of a client to the requests that it sends."""
+
+import uuid
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+
+from ._transport import Json, Kind, Request, Transport
+from .errors import Outcome, QuorateError
+
+# Half of the time for which the cluster keeps an idempotency key, so no retry can outlive its key.
+_MAX_TIMEOUT = 1800
+
+
+@dataclass(frozen=True)
+class Calls:
+    """A transport, together with the options of one view of a client."""
+
+    transport: Transport
+    timeout: float
+    consistency: str | None = None
+    concern: str | None = None
+    after: str | None = None
+    idempotency_key: str | None = None
+
+    def __post_init__(self) -> None:
+        if not 0 < self.timeout <= _MAX_TIMEOUT:
+            raise ValueError(f"timeout must be above 0 and at most {_MAX_TIMEOUT} seconds")
+
+    @property
+    def read_options(self) -> Json:
+        return {"consistency": self.consistency, "token": self.after}
+
+    async def send(self, request: Request) -> Json:
+        response = await self.transport.send(request)
+        try:
+            return dict(response.json())
+        except (ValueError, TypeError) as e:
+            outcome = Outcome.NOT_APPLIED if request.kind is Kind.READ else Outcome.UNKNOWN
+            raise QuorateError(f"{response.url.host} did not return a JSON object", outcome) from e
+
+    async def read(
+        self, path: str, query: Json | None = None, body: Json | None = None, slow: bool = False
+    ) -> Json:
+        """Sends a read, as a POST if it has a body."""
+        method = "GET" if body is None else "POST"
+        query = self.read_options | (query or {})
+        return await self.send(
+            Request(Kind.READ, method, path, self.timeout, query, body, slow=slow)
+        )
+
+    async def write(
+        self,
+        method: str,
+        path: str,
+        query: Json | None = None,
+        body: Json | None = None,
+        slow: bool = False,
+        new_key: str | None = None,
+    ) -> Json:
+        """Sends a write with an idempotency key, so that it is applied at most once."""
+        return await self.send(
+            Request(
+                Kind.WRITE,
+                method,
+                path,
+                self.timeout,
+                {"concern": self.concern} | (query or {}),
+                body,
+                idempotency_key=self.idempotency_key or new_key or str(uuid.uuid4()),
+                sent_before=self.idempotency_key is not None,
+                slow=slow,
+            )
+        )
+
+    async def delete_in_chunks(self, chunk: Callable[["Calls"], Awaitable[Json]]) -> int:
+        """Repeats a delete while it reports more work, and returns the total that it deleted."""
+        # Each chunk needs its own key. Repeating the whole delete is harmless.
+        calls = replace(self, idempotency_key=None)
+        deleted = 0
+        while True:
+            try:
+                result = await chunk(calls)
+            except QuorateError as error:
+                if deleted > 0 or error.outcome is Outcome.APPLIED:
+                    error.message += f" (the delete is incomplete; {deleted} or more were deleted)"
+                    error.outcome = Outcome.UNKNOWN
+                raise
+            deleted += int(result["deleted"])
+            if not result.get("more"):
+                return deleted

@@ -1,0 +1,172 @@
+"""The operations on keys."""
+
+import base64
+from collections.abc import AsyncIterator, Iterable
+
+from ._calls import Calls
+from ._json import decimal, decode, encode, millis, to_bytes
+from ._transport import Json
+from .errors import NotFoundError
+from .models import DeleteResult, KeyValue, OpResult, PutResult, TransactionResult
+from .transactions import Compare, Op
+
+_PAGE_SIZE = 1000
+
+
+class KeyMethods:
+    def __init__(self, calls: Calls) -> None:
+        self._calls = calls
+
+    async def get(self, key: str | bytes) -> KeyValue | None:
+        """Returns the record of a key, or None if the key does not exist."""
+        try:
+            return KeyValue._from_json(await self._calls.read("/v1/key", encode("key", key)))
+        except NotFoundError as error:
+            if error.node is None:
+                raise  # The route is missing, which says nothing about the key.
+            return None
+
+    async def get_many(self, keys: Iterable[str | bytes]) -> list[KeyValue | None]:
+        """Reads up to 1,000 keys from one snapshot, and returns one result for each, in order."""
+        if isinstance(keys, str | bytes):
+            raise TypeError("expected a list of keys; use get for a single key")
+        wanted = [to_bytes("key", key) for key in keys]
+        body = {"keys_base64": [base64.b64encode(key).decode() for key in wanted]}
+        result = await self._calls.read("/v1/batch-get", body=body)
+        found = {decode(item, "key"): item for item in result["items"]}
+        return [KeyValue._optional(found.get(key)) for key in wanted]
+
+    async def put(
+        self,
+        key: str | bytes,
+        value: str | bytes,
+        *,
+        ttl: float | None = None,
+        lease: int | None = None,
+        if_revision: int | None = None,
+        if_version: int | None = None,
+        if_absent: bool = False,
+        return_previous: bool = False,
+    ) -> PutResult:
+        """Stores a value under a key, replacing any existing value and time to live.
+
+        Args:
+            key: 1 to 4,096 bytes. A string is encoded as UTF-8.
+            value: At most 1 MiB.
+            ttl: The seconds after which the key is deleted.
+            lease: The ID of a lease with which the key is deleted.
+            if_revision: Writes only if the key has this revision, which is 0 if it does not
+                exist. This is the recommended form of compare-and-set.
+            if_version: Writes only if the key has this version.
+            if_absent: Writes only if the key does not exist.
+            return_previous: Whether the result includes the replaced record.
+
+        Raises:
+            PreconditionFailedError: A condition does not hold. Nothing was written.
+        """
+        body = {
+            **encode("value", value),
+            "ttl_ms": millis(ttl),
+            "lease": decimal(lease),
+            "if_revision": decimal(if_revision),
+            "if_version": if_version,
+            "if_absent": if_absent or None,
+            "return_previous": return_previous or None,
+        }
+        result = await self._calls.write("PUT", "/v1/key", encode("key", key), body)
+        previous = KeyValue._optional(result.get("previous"))
+        return PutResult(int(result["revision"]), result["token"], result["version"], previous)
+
+    async def delete(
+        self,
+        key: str | bytes,
+        *,
+        if_revision: int | None = None,
+        if_version: int | None = None,
+        return_previous: bool = False,
+    ) -> DeleteResult:
+        """Deletes a key if it exists. The options are those of `put`."""
+        query = {
+            **encode("key", key),
+            "if_revision": if_revision,
+            "if_version": if_version,
+            "return_previous": return_previous or None,
+        }
+        result = await self._calls.write("DELETE", "/v1/key", query)
+        previous = KeyValue._optional(result.get("previous"))
+        return DeleteResult(int(result["revision"]), result["token"], result["deleted"], previous)
+
+    async def delete_prefix(self, prefix: str | bytes) -> int:
+        """Deletes the keys that start with a non-empty prefix, and returns their number.
+
+        The keys are deleted in chunks of up to 1,000, each of which is atomic.
+        """
+        if not prefix:
+            raise ValueError("prefix must not be empty, because it would match every key")
+        return await self._calls.delete_in_chunks(
+            lambda calls: calls.write("DELETE", "/v1/keys", encode("prefix", prefix))
+        )
+
+    async def scan(
+        self,
+        prefix: str | bytes | None = None,
+        *,
+        start: str | bytes | None = None,
+        end: str | bytes | None = None,
+        limit: int | None = None,
+        keys_only: bool = False,
+        snapshot: bool = False,
+    ) -> AsyncIterator[KeyValue]:
+        """Iterates over keys in order, fetching one page at a time.
+
+        Args:
+            prefix: Selects the keys that start with it. It cannot be combined with a range.
+            start: The first key of the range, inclusive.
+            end: The end of the range, exclusive.
+            limit: The maximum total number of keys.
+            keys_only: Whether to omit the values.
+            snapshot: Whether all pages show the same state. The scan then raises
+                `PageExpiredError` if its node fails, or if the caller is too slow.
+        """
+        query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
+        query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
+        while limit is None or limit > 0:
+            query["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
+            page = await self._calls.read("/v1/keys", query)
+            for item in page["items"]:
+                yield KeyValue._from_json(item)
+            if not page.get("next_page"):
+                return
+            query["page"] = page["next_page"]
+            if limit is not None:
+                limit -= len(page["items"])
+
+    async def transaction(
+        self,
+        compare: Iterable[Compare] = (),
+        then: Iterable[Op] = (),
+        otherwise: Iterable[Op] = (),
+    ) -> TransactionResult:
+        """Atomically applies `then` if all comparisons hold, and `otherwise` if any does not.
+
+        A failed comparison is not an error: check `succeeded` in the result. A transaction has at
+        most 512 comparisons and operations, and at most 2 MiB.
+        """
+        body = {
+            "compare": [each._json for each in compare],
+            "then": [each._json for each in then],
+            "else": [each._json for each in otherwise],
+        }
+        result = await self._calls.write("POST", "/v1/transactions", body=body)
+        results = [_op_result(each) for each in result["results"]]
+        return TransactionResult(
+            int(result["revision"]), result["token"], result["succeeded"], results
+        )
+
+
+def _op_result(result: Json) -> OpResult:
+    ((kind, fields),) = result.items()
+    record = fields if kind == "get" and fields["found"] else fields.get("previous")
+    return OpResult(
+        KeyValue._optional(record), int(fields.get("deleted", 0)), fields.get("more", False)
+    )

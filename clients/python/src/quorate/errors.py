@@ -1,0 +1,207 @@
+"""The exceptions of the client. All of them extend `QuorateError`."""
+
+from enum import StrEnum
+from typing import Any, ClassVar
+
+
+class Outcome(StrEnum):
+    """Whether a failed write took effect."""
+
+    NOT_APPLIED = "NOT_APPLIED"
+    """The write was not applied and never will be."""
+    APPLIED = "APPLIED"
+    """The write was applied, but did not meet its write concern."""
+    UNKNOWN = "UNKNOWN"
+    """The write may have been applied, or may still be."""
+
+
+class QuorateError(Exception):
+    """A failed call.
+
+    Attributes:
+        message: What failed, and what to do about it.
+        code: The name of the error code, such as "NOT_FOUND".
+        outcome: Whether a write took effect, considering all of its attempts.
+        node: The name of the node that reported the error, if any.
+        idempotency_key: The key with which a write was sent. Pass it to `with_options` to repeat
+            a write whose outcome is unknown.
+    """
+
+    code: str = "INTERNAL"
+    _by_code: ClassVar[dict[str, type["QuorateError"]]] = {}
+
+    def __init__(self, message: str, outcome: Outcome = Outcome.NOT_APPLIED) -> None:
+        super().__init__(message)
+        self.message = message
+        self.outcome = outcome
+        self.node: str | None = None
+        self.idempotency_key: str | None = None
+
+    def __init_subclass__(cls) -> None:
+        QuorateError._by_code.setdefault(cls.code, cls)
+
+    def __str__(self) -> str:
+        if self.outcome is Outcome.UNKNOWN:
+            return f"{self.message}; the write may have been applied"
+        return self.message
+
+    @staticmethod
+    def _from_json(body: dict[str, Any]) -> "QuorateError":
+        code = str(body["code"])
+        outcome = Outcome.__members__.get(body.get("outcome", ""), Outcome.UNKNOWN)
+        error = QuorateError._by_code.get(code, QuorateError)(body["error"], outcome)
+        error.code = code
+        error.node = body.get("node")
+        if isinstance(error, PreconditionFailedError) and "current_revision" in body:
+            error.current_revision = int(body["current_revision"])
+        return error
+
+
+class InvalidArgumentError(QuorateError):
+    """The request is malformed or violates a rule."""
+
+    code = "INVALID_ARGUMENT"
+
+
+class TooLargeError(QuorateError):
+    """The request or its result exceeds a size limit."""
+
+    code = "TOO_LARGE"
+
+
+class NotFoundError(QuorateError):
+    """A lease, collection or document that the request needs does not exist."""
+
+    code = "NOT_FOUND"
+
+
+class AlreadyExistsError(QuorateError):
+    """The request would create something that exists."""
+
+    code = "ALREADY_EXISTS"
+
+
+class PreconditionFailedError(QuorateError):
+    """A condition of the write does not hold.
+
+    Attributes:
+        current_revision: The revision of the key or document, 0 if it does not exist, or None if
+            the server did not report it.
+    """
+
+    code = "PRECONDITION_FAILED"
+    current_revision: int | None = None
+
+
+class RefusedError(QuorateError):
+    """The cluster refused an action that is unsafe in its current state."""
+
+    code = "REFUSED"
+
+
+class UnauthenticatedError(QuorateError):
+    """The credentials are missing, invalid or expired."""
+
+    code = "UNAUTHENTICATED"
+
+
+class PermissionDeniedError(QuorateError):
+    """The user lacks a permission that the request needs."""
+
+    code = "PERMISSION_DENIED"
+
+
+class UnavailableError(QuorateError):
+    """No endpoint could serve the request in time."""
+
+    code = "UNAVAILABLE"
+
+
+class NotLeaderError(UnavailableError):
+    """Only replicas were reached, and the client could not use the primary that they named."""
+
+    code = "NOT_LEADER"
+
+
+class LeadershipLostError(UnavailableError):
+    """The leader changed while the write was in progress."""
+
+    code = "LEADERSHIP_LOST"
+
+
+class RequestTimeoutError(UnavailableError):
+    """The request got no response in time."""
+
+    code = "TIMEOUT"
+
+
+class OverloadedError(UnavailableError):
+    """A queue, memory or rate limit was reached."""
+
+    code = "OVERLOADED"
+
+
+class StalenessNotMetError(UnavailableError):
+    """No endpoint had data that was fresh enough for the read."""
+
+    code = "STALENESS_NOT_MET"
+
+
+class ConcernNotMetError(QuorateError):
+    """The write was applied, but too few nodes confirmed it in time."""
+
+    code = "CONCERN_NOT_MET"
+
+
+class DiskFullError(QuorateError):
+    """The cluster has no disk space for new data."""
+
+    code = "DISK_FULL"
+
+
+class PageExpiredError(QuorateError):
+    """The snapshot of a scan is no longer available. Start the scan again."""
+
+    code = "PAGE_EXPIRED"
+
+
+class CursorExpiredError(QuorateError):
+    """The changes after a watch cursor were discarded. Start a new watch with a snapshot."""
+
+    code = "CURSOR_EXPIRED"
+
+
+class RolledBackError(QuorateError):
+    """A restore or a forced promotion has discarded state that the caller has seen."""
+
+    code = "ROLLED_BACK"
+
+
+class WriteLostError(RolledBackError):
+    """The write that a consistency token refers to was rolled back."""
+
+    code = "WRITE_LOST"
+
+
+class WrongClusterError(QuorateError):
+    """A cursor or consistency token belongs to another cluster."""
+
+    code = "WRONG_CLUSTER"
+
+
+class IdempotencyKeyReusedError(QuorateError):
+    """The idempotency key was already used for a different request."""
+
+    code = "IDEMPOTENCY_KEY_REUSED"
+
+
+class EmbedderFailedError(QuorateError):
+    """The collection's embedder is unreachable or returned an invalid response."""
+
+    code = "EMBEDDER_FAILED"
+
+
+class LockLostError(QuorateError):
+    """A lock or a leadership was lost. Only the client raises this error."""
+
+    code = "LOCK_LOST"

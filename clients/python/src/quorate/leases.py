@@ -1,0 +1,151 @@
+"""Leases that are renewed in the background."""
+
+import asyncio
+import contextlib
+import inspect
+import logging
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Self
+
+from ._calls import Calls
+from ._json import millis
+from ._transport import Kind, Request
+from .errors import NotFoundError, QuorateError
+from .models import LeaseInfo
+
+_log = logging.getLogger("quorate")
+
+LossCallback = Callable[[str], object]
+"""A function that receives the reason why a lease or a lock was lost."""
+
+# The part of the time to live that the client relies on. The rest allows for clock drift.
+_TRUSTED = 0.9
+
+# The event loop keeps only weak references to tasks.
+_callbacks: set[asyncio.Future[object]] = set()
+
+
+class AsyncLease:
+    """A lease. The keys that are attached to it are deleted when it expires or is revoked.
+
+    Leaving an `async with` block revokes the lease.
+    """
+
+    def __init__(self, calls: Calls, info: LeaseInfo, sent: float) -> None:
+        self._calls = replace(calls, idempotency_key=None)
+        self._info = info
+        self._deadline = sent + _TRUSTED * info.ttl
+        self._loss: str | None = None
+        self._ended = asyncio.Event()
+        self._on_lost: LossCallback | None = None
+        self._renewer: asyncio.Task[None] | None = None
+
+    @classmethod
+    async def _grant(cls, calls: Calls, ttl: float, keep_alive: bool) -> Self:
+        sent = time.monotonic()
+        granted = await calls.write("POST", "/v1/leases", body={"ttl_ms": millis(ttl)})
+        lease = cls(calls, LeaseInfo._from_json(granted), sent)
+        if lease.remaining < ttl / 2 or calls.idempotency_key is not None:
+            # The grant was slow or may be a replay, so its time says little about the expiry.
+            await lease.renew()
+        if keep_alive:
+            lease._renewer = calls.transport.spawn(lease._keep_alive())
+            lease._renewer.add_done_callback(lambda _: lease._lose("the client was closed"))
+        return lease
+
+    @property
+    def id(self) -> int:
+        """The ID to pass to `put`."""
+        return self._info.id
+
+    @property
+    def remaining(self) -> float:
+        """The seconds for which the lease is certain not to expire, by the local clock."""
+        return 0 if self._ended.is_set() else max(0, self._deadline - time.monotonic())
+
+    @property
+    def lost(self) -> bool:
+        """Whether the lease may have ended although this object did not revoke it."""
+        # After a pause of the process, the clock is ahead of the background task.
+        return self._loss is not None or (not self._ended.is_set() and self.remaining == 0)
+
+    async def wait_lost(self, timeout: float | None = None) -> str | None:
+        """Waits until the renewals find that the lease is lost, and returns the reason.
+
+        Returns None if `timeout` seconds pass or the lease is revoked through this object.
+        """
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(timeout):
+                await self._ended.wait()
+        return self._loss
+
+    async def renew(self) -> None:
+        """Renews the lease once.
+
+        Raises:
+            NotFoundError: The lease has expired or was revoked.
+        """
+        self._deadline = max(self._deadline, await self._renew(self._calls.timeout))
+
+    async def revoke(self) -> None:
+        """Stops the renewals, and deletes the lease and its keys if it still exists."""
+        self._stop()
+        with contextlib.suppress(NotFoundError):
+            await self._calls.write("DELETE", f"/v1/leases/{self.id}")
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self.revoke()
+
+    async def _renew(self, timeout: float) -> float:
+        """Sends a renewal, and returns the time until which it guarantees the lease."""
+        sent = time.monotonic()
+        path = f"/v1/leases/{self.id}/keep-alive"
+        query = {"concern": self._calls.concern}
+        await self._calls.send(Request(Kind.WRITE, "POST", path, timeout, query))
+        return sent + _TRUSTED * self._info.ttl
+
+    async def _keep_alive(self) -> None:
+        problem = ""
+        while True:
+            pause = min(0.05, self.remaining) if problem else 0
+            await asyncio.sleep(max(pause, self.remaining - self._info.ttl * 0.6))
+            if self.remaining == 0:
+                break
+            try:
+                deadline = await self._renew(min(self.remaining, self._calls.timeout))
+            except NotFoundError:
+                return self._lose("the lease has expired or was revoked")
+            except (QuorateError, OSError) as error:
+                problem = f" ({error})"
+            else:
+                # A renewal that arrives late must not bring back a lease that counts as lost.
+                if self.remaining > 0:
+                    self._deadline, problem = deadline, ""
+        self._lose(f"the lease was not renewed in time and may have expired{problem}")
+
+    def _stop(self) -> None:
+        self._ended.set()
+        if self._renewer is not None and self._renewer is not asyncio.current_task():
+            self._renewer.cancel()
+
+    def _lose(self, reason: str) -> None:
+        if self._ended.is_set():
+            return
+        self._loss = reason
+        self._stop()
+        _log.warning("lost lease %d: %s", self.id, reason)
+        if self._on_lost is not None:
+            asyncio.get_running_loop().call_soon(_notify, self._on_lost, reason)
+
+
+def _notify(callback: LossCallback, reason: str) -> None:
+    result = callback(reason)
+    if inspect.isawaitable(result):
+        task = asyncio.ensure_future(result)
+        _callbacks.add(task)
+        task.add_done_callback(_callbacks.discard)

@@ -1,0 +1,256 @@
+"""Fair distributed locks and elections."""
+
+import asyncio
+import contextlib
+import logging
+import math
+import time
+from collections.abc import AsyncGenerator, AsyncIterator
+from typing import Self
+
+from ._calls import Calls
+from ._json import decimal, encode, millis, segment
+from ._keys import KeyMethods
+from ._transport import Kind, Request
+from .errors import (
+    ConcernNotMetError,
+    CursorExpiredError,
+    LockLostError,
+    NotFoundError,
+    QuorateError,
+    RolledBackError,
+    UnavailableError,
+)
+from .leases import AsyncLease, LossCallback
+from .models import Holder, KeyValue
+from .transactions import Compare, Op
+from .watch import AsyncWatch
+
+_log = logging.getLogger("quorate")
+
+# How long one request waits. This limits how long a frozen node can delay the next waiter.
+_REQUEST_WAIT = 3.0
+
+
+class AsyncLock:
+    """A lock that is granted in the order of the requests. It is not reentrant.
+
+    While the lock is held, a background task renews its lease and watches its key. The lock is
+    reported lost if the key is removed, and by the local clock before the lease can have expired.
+    A holder can be paused at any time, so the protected resource must check `fencing_token`, or
+    the protected transaction must include `guard`.
+
+    `async with` acquires and releases the lock, and raises `LockLostError` at the end of the block
+    if the lock was lost. One task at a time may acquire it.
+    """
+
+    def __init__(
+        self, calls: Calls, name: str, ttl: float, value: str | bytes, on_lost: LossCallback | None
+    ) -> None:
+        # Renewals need a majority too, or an isolated primary could keep extending the lease.
+        self._calls = Calls(calls.transport, calls.timeout, "linearizable", "majority")
+        self._keys = KeyMethods(self._calls)
+        self._name = name
+        self._path = f"/v1/locks/{segment(name)}"
+        self._key = f"{name}/.lock"
+        self._ttl = ttl
+        self._value = value
+        self._on_lost = on_lost
+        self._lease: AsyncLease | None = None
+        self._token = 0
+        self._busy = False
+
+    @property
+    def held(self) -> bool:
+        """Whether the lock has been acquired, and has been neither released nor lost."""
+        return self._lease is not None and self._lease.remaining > 0
+
+    @property
+    def fencing_token(self) -> int:
+        """A number that is greater than the token of every earlier holder."""
+        if not self._token:
+            raise RuntimeError(f"lock {self._name} has not been acquired")
+        return self._token
+
+    @property
+    def guard(self) -> Compare:
+        """A transaction condition that holds only while this acquisition holds the lock."""
+        return Compare.create_revision(self._key, self.fencing_token)
+
+    async def acquire(self, timeout: float | None = None) -> bool:
+        """Waits for the lock, and returns whether it was acquired within `timeout` seconds.
+
+        Without a timeout, it also waits through outages. With 0, it never joins the queue. If the
+        call fails or is canceled, the caller leaves the queue.
+        """
+        if self._busy:
+            raise RuntimeError(f"lock {self._name} is not reentrant; release it first")
+        self._busy = True
+        try:
+            self._lease = await self._wait(math.inf if timeout is None else timeout)
+        finally:
+            self._busy = self._lease is not None
+        if self._lease is None:
+            return False
+        self._lease._on_lost = self._on_lost
+        watcher = self._calls.transport.spawn(self._watch(self._lease, self._token))
+        assert self._lease._renewer is not None
+        self._lease._renewer.add_done_callback(lambda _: watcher.cancel())
+        return True
+
+    async def release(self) -> None:
+        """Releases the lock if it was acquired. If this fails, the lock expires with its lease."""
+        lease, self._lease = self._lease, None
+        if lease is None:
+            return
+        self._busy = False
+        held = lease.remaining > 0
+        lease._stop()
+        try:
+            if held:
+                # Revoking the lease would be enough, but the next waiter would get the lock later.
+                query = {"lease": lease.id}
+                await self._calls.send(
+                    Request(Kind.WRITE, "DELETE", self._path, self._calls.timeout, query)
+                )
+        finally:
+            await _abandon(lease)
+
+    async def wait_lost(self, timeout: float | None = None) -> str | None:
+        """Waits until the lock is lost, and returns the reason.
+
+        Returns None if `timeout` seconds pass or the lock is released.
+        """
+        return None if self._lease is None else await self._lease.wait_lost(timeout)
+
+    async def holder(self) -> Holder | None:
+        """Returns the current holder, or None if the lock is free."""
+        return _holder(await self._keys.get(self._key))
+
+    async def __aenter__(self) -> Self:
+        await self.acquire()
+        return self
+
+    async def __aexit__(self, kind: object, *details: object) -> None:
+        lease = self._lease
+        lost = lease is not None and lease.lost
+        await self.release()
+        if lease is not None and lost and kind is None:
+            reason = lease._loss or "the lease was not renewed in time"
+            raise LockLostError(f"lost lock {self._name}: {reason}")
+
+    async def _wait(self, timeout: float) -> AsyncLease | None:
+        """Returns the lease that holds the lock, or None if the time has passed.
+
+        Every acquisition has its own lease, which is revoked afterward. A request that reaches the
+        cluster late therefore cannot take or release the lock unnoticed.
+        """
+        deadline = time.monotonic() + timeout
+        lease = None
+        try:
+            while True:
+                try:
+                    if lease is None or lease.lost:
+                        await _abandon(lease)
+                        lease = await AsyncLease._grant(self._calls, self._ttl, keep_alive=True)
+                    wait = max(0, min(_REQUEST_WAIT, deadline - time.monotonic()))
+                    token = await self._request(lease, wait)
+                    if token and not lease.lost:
+                        self._token, holder, lease = token, lease, None
+                        return holder
+                    if time.monotonic() >= deadline:
+                        return None
+                except (UnavailableError, ConcernNotMetError, NotFoundError) as error:
+                    if time.monotonic() >= deadline:
+                        raise
+                    _log.info("still trying to acquire lock %s: %s", self._name, error)
+                    if lease is not None and isinstance(error, NotFoundError):
+                        lease._lose("the lease has expired or was revoked")
+                    await asyncio.sleep(0.05)
+        finally:
+            await _abandon(lease)
+
+    async def _request(self, lease: AsyncLease, wait: float) -> int:
+        """Asks for the lock, and returns the fencing token, or 0 if another lease holds it."""
+        body = {"lease": decimal(lease.id), **encode("value", self._value), "wait_ms": millis(wait)}
+        reply = await self._calls.send(
+            Request(Kind.WRITE, "PUT", self._path, self._calls.timeout, body=body, wait=wait)
+        )
+        return int(reply["fencing_token"]) if reply["acquired"] else 0
+
+    async def _watch(self, lease: AsyncLease, token: int) -> None:
+        try:
+            async with contextlib.aclosing(self._holders()) as holders:
+                async for holder in holders:
+                    if holder is None or holder.fencing_token != token:
+                        return lease._lose("the cluster no longer records this holder")
+        except (QuorateError, OSError) as error:
+            lease._lose(f"the lock's key cannot be watched: {error}")
+
+    async def _holders(self) -> AsyncGenerator[Holder | None, None]:
+        """Yields the current holder and then every change, starting again after any gap."""
+        while True:
+            try:
+                async with AsyncWatch(self._calls, encode("key", self._key), None, True) as watch:
+                    holder = None
+                    async for event in watch:
+                        if event.type != "snapshot_complete":
+                            holder = _holder(event.kv) if event.type == "put" else None
+                        if event.type == "snapshot_complete" or not event.snapshot:
+                            yield holder
+                return
+            except (RolledBackError, CursorExpiredError, UnavailableError):
+                await asyncio.sleep(0.05)
+
+
+class AsyncElection(AsyncLock):
+    """A leader election, which is a lock whose holder publishes a value such as its address.
+
+    `async with` campaigns and resigns.
+    """
+
+    async def campaign(self, timeout: float | None = None) -> bool:
+        """Waits to become the leader, as `acquire` does."""
+        return await self.acquire(timeout)
+
+    async def resign(self) -> None:
+        """Gives up the leadership, as `release` does."""
+        await self.release()
+
+    async def leader(self) -> Holder | None:
+        """Returns the current leader, or None if there is none."""
+        return await self.holder()
+
+    async def proclaim(self, value: str | bytes) -> None:
+        """Replaces the leader's value without a new election.
+
+        Raises:
+            LockLostError: This candidate is not the leader.
+        """
+        lease = self._lease
+        if lease is not None and self.held:
+            put = Op.put(self._key, value, lease=lease.id)
+            with contextlib.suppress(NotFoundError):
+                if (await self._keys.transaction([self.guard], [put])).succeeded:
+                    return
+            lease._lose("the cluster no longer records this holder")
+        raise LockLostError(f"this candidate is not the leader of {self._name}")
+
+    async def observe(self) -> AsyncIterator[Holder | None]:
+        """Yields the current leader, and then every change. None means that there is no leader."""
+        async with contextlib.aclosing(self._holders()) as holders:
+            async for holder in holders:
+                yield holder
+
+
+def _holder(kv: KeyValue | None) -> Holder | None:
+    return None if kv is None else Holder(kv.value, kv.create_revision)
+
+
+async def _abandon(lease: AsyncLease | None) -> None:
+    """Revokes a lease if possible. Otherwise it expires, because it is no longer renewed."""
+    if lease is not None:
+        try:
+            await lease.revoke()
+        except QuorateError as error:
+            _log.info("lease %d was not revoked and will expire: %s", lease.id, error)

@@ -1,0 +1,255 @@
+"""The values that calls return. All of them are immutable."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Literal, Self
+
+from ._json import decode, decode_key, optional_int
+from ._transport import Json, without_none
+
+
+@dataclass(frozen=True)
+class KeyValue:
+    """A key with its value and metadata.
+
+    Attributes:
+        key: The key. Bytes that are not UTF-8 appear as surrogate escapes, as in file names.
+        value: The value, which is empty if only keys were requested.
+        revision: The revision of the last write. Revisions increase and are never reused.
+        create_revision: The revision of the write that created the key.
+        version: The number of writes since the key was created.
+        lease: The ID of the key's lease, if it has one.
+        ttl: The remaining time to live in seconds, if the key has one.
+    """
+
+    key: str
+    value: bytes
+    revision: int
+    create_revision: int
+    version: int
+    lease: int | None = None
+    ttl: float | None = None
+
+    @property
+    def text(self) -> str:
+        """The value, decoded as UTF-8."""
+        return self.value.decode()
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        return cls(
+            decode_key(fields),
+            decode(fields, "value"),
+            int(fields["revision"]),
+            int(fields.get("create_revision", 0)),
+            fields.get("version", 0),
+            optional_int(fields.get("lease")),
+            fields["ttl_ms"] / 1000 if "ttl_ms" in fields else None,
+        )
+
+    @classmethod
+    def _optional(cls, fields: Json | None) -> Self | None:
+        return None if fields is None else cls._from_json(fields)
+
+
+@dataclass(frozen=True)
+class WriteResult:
+    """The acknowledgment of a write.
+
+    Attributes:
+        revision: The revision of the write, or 0 if it changed nothing.
+        token: A consistency token. A read with `with_options(after=token)` sees this write.
+    """
+
+    revision: int
+    token: str
+
+
+@dataclass(frozen=True)
+class PutResult(WriteResult):
+    """The result of a put: the key's new version, and the replaced record if it was requested."""
+
+    version: int
+    previous: KeyValue | None
+
+
+@dataclass(frozen=True)
+class DeleteResult(WriteResult):
+    """The result of a delete: whether the key existed, and its record if it was requested."""
+
+    deleted: bool
+    previous: KeyValue | None
+
+
+@dataclass(frozen=True)
+class InsertTextResult(WriteResult):
+    """The result of `insert_text`, with the ID of the new document."""
+
+    id: str
+
+
+@dataclass(frozen=True)
+class OpResult:
+    """The result of one operation in a transaction.
+
+    Attributes:
+        kv: The record that a get found, or the previous record if a put or delete requested it.
+        deleted: The number of keys or documents that were deleted.
+        more: Whether keys remain after a `delete_prefix`.
+    """
+
+    kv: KeyValue | None = None
+    deleted: int = 0
+    more: bool = False
+
+
+@dataclass(frozen=True)
+class TransactionResult(WriteResult):
+    """The result of a transaction: whether all comparisons held, and each operation's result."""
+
+    succeeded: bool
+    results: Sequence[OpResult]
+
+
+@dataclass(frozen=True)
+class LeaseInfo:
+    """The ID of a lease, its time to live, and the time until it expires, in seconds."""
+
+    id: int
+    ttl: float
+    remaining: float
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        return cls(int(fields["id"]), fields["ttl_ms"] / 1000, fields["remaining_ms"] / 1000)
+
+
+@dataclass(frozen=True)
+class Holder:
+    """The holder of a lock or the leader of an election, with the value that it has published."""
+
+    value: bytes
+    fencing_token: int
+
+    @property
+    def text(self) -> str:
+        """The value, decoded as UTF-8."""
+        return self.value.decode()
+
+
+@dataclass(frozen=True)
+class Embedder:
+    """An embedding service with an OpenAI-compatible API.
+
+    Attributes:
+        url: The URL of the embeddings endpoint, as the nodes reach it.
+        model: The name of the model.
+        field: The metadata field that stores each document's text.
+    """
+
+    url: str
+    model: str = ""
+    field: str = "text"
+
+
+@dataclass(frozen=True)
+class CollectionInfo:
+    """The definition of a collection, and its number of documents."""
+
+    name: str
+    dimension: int
+    metric: str
+    indexes: Sequence[str]
+    building_indexes: Sequence[str]
+    text_fields: Sequence[str]
+    embedder: Embedder | None
+    documents: int
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        embedder = fields.get("embedder")
+        return cls(
+            fields["name"],
+            fields.get("dimension", 0),
+            fields.get("metric", "cosine"),
+            fields.get("indexes", []),
+            fields.get("building_indexes", []),
+            fields.get("text_fields", []),
+            embedder and Embedder(embedder["url"], embedder.get("model", ""), embedder["field"]),
+            fields.get("documents", 0),
+        )
+
+
+@dataclass(frozen=True)
+class Document:
+    """A document, as it is written or read.
+
+    Attributes:
+        id: The ID, 1 to 512 bytes in UTF-8.
+        metadata: The JSON fields, which may be nested.
+        vector: The vector, or None if the document has none or it was not requested.
+        text: For a write, a text to store in the embedder's field and to compute the vector from.
+        revision: The revision of the last write, for a document that was read.
+        vector_omitted: Whether the stored vector was left out of a read. Writing such a document
+            back is rejected, because it would erase the vector.
+    """
+
+    id: str
+    metadata: Mapping[str, Any] = field(default_factory=dict)
+    vector: Sequence[float] | None = None
+    text: str | None = None
+    revision: int = 0
+    vector_omitted: bool = False
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        return cls(
+            fields["id"],
+            fields.get("metadata", {}),
+            fields.get("vector") or None,
+            revision=int(fields.get("revision", 0)),
+            vector_omitted=fields.get("vector_omitted", False),
+        )
+
+    def _to_json(self) -> Json:
+        if self.vector_omitted and self.vector is None and self.text is None:
+            raise ValueError(
+                f'document "{self.id}" was read without its vector, which writing it back would'
+                " erase; use update_document, or read it with get_document"
+            )
+        vector = None if self.vector is None else [float(number) for number in self.vector]
+        return without_none(
+            {"id": self.id, "metadata": dict(self.metadata), "vector": vector, "text": self.text}
+        )
+
+
+@dataclass(frozen=True)
+class Hit:
+    """One result of a search. A higher score is a better match."""
+
+    document: Document
+    score: float
+
+
+@dataclass(frozen=True)
+class WatchEvent:
+    """One change that a watch reports.
+
+    Attributes:
+        type: The cause. "drop" means that the watched collection was dropped, and
+            "snapshot_complete" that all existing data has been reported.
+        revision: The revision of the write. The events of one transaction share it.
+        cursor: The position after this event, from which a new watch can resume.
+        kv: The key's record, which has no value after a removal. None for other events.
+        document: The document without its vector. None for other events.
+        last_in_transaction: Whether this is the last matching event of its transaction.
+        snapshot: Whether the event reports existing data instead of a change.
+    """
+
+    type: Literal["put", "delete", "expire", "drop", "snapshot_complete"]
+    revision: int
+    cursor: str
+    kv: KeyValue | None = None
+    document: Document | None = None
+    last_in_transaction: bool = True
+    snapshot: bool = False

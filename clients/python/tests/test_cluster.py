@@ -1,0 +1,298 @@
+"""Tests the client against a real cluster."""
+
+import asyncio
+import os
+import queue
+import ssl
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import Any
+
+import httpx
+import pytest
+from conftest import EmbeddingServer
+
+import quorate
+from quorate import AsyncClient, Client, Compare, Document, Op, Outcome, Watch, WatchEvent
+
+WAIT = 20
+
+
+def tls() -> ssl.SSLContext:
+    context = ssl.create_default_context(cafile=os.environ["QUORATE_CACERT"])
+    context.verify_flags |= ssl.VERIFY_X509_STRICT  # The default since Python 3.13.
+    return context
+
+
+def next_event(watch: Watch) -> WatchEvent:
+    event = watch.poll(WAIT)
+    assert event is not None
+    return event
+
+
+def summary(event: WatchEvent) -> tuple[str, str | None]:
+    return event.type, event.document.id if event.document else event.kv.key if event.kv else None
+
+
+class CutStream(httpx.AsyncByteStream):
+    def __init__(self, response: httpx.Response, limit: int) -> None:
+        self.response, self.limit = response, limit
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        async for chunk in self.response.aiter_raw():
+            yield chunk[: self.limit]
+            self.limit -= len(chunk)
+            if self.limit <= 0:
+                raise httpx.ReadError("connection reset")
+
+    async def aclose(self) -> None:
+        await self.response.aclose()
+
+
+class LossyNetwork(httpx.AsyncHTTPTransport):
+    """Loses the first successful response to each write, and cuts watches within an event."""
+
+    def __init__(self) -> None:
+        super().__init__(verify=tls())
+        self.lost: set[str] = set()
+        self.watches = 0
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        response = await super().handle_async_request(request)
+        key = request.headers.get("Idempotency-Key")
+        if response.is_success and key and key not in self.lost:
+            self.lost.add(key)
+            await response.aclose()
+            raise httpx.ReadError("connection reset")
+        if response.is_success and request.url.path == "/v1/watch":
+            self.watches += 1
+            return httpx.Response(200, stream=CutStream(response, 3000))
+        return response
+
+
+def test_keys_and_conditions(client: Client, name: str) -> None:
+    assert client.get(name) is None
+    first = client.put(name, "one", if_absent=True)
+    second = client.put(name, "two", if_revision=first.revision, return_previous=True)
+    assert second.previous and second.previous.text == "one"
+    assert client.get(name) == quorate.KeyValue(name, b"two", second.revision, first.revision, 2)
+    with pytest.raises(quorate.PreconditionFailedError) as failure:
+        client.delete(name, if_revision=first.revision)
+    assert failure.value.current_revision == second.revision
+    assert failure.value.outcome is Outcome.NOT_APPLIED
+    assert client.delete(name, if_version=2).deleted
+    with pytest.raises(quorate.InvalidArgumentError):
+        client.put(name, "", ttl=0)
+
+
+def test_scans_any_bytes_across_pages(client: Client, name: str) -> None:
+    odd = [f"{name}/../a b+%2F?é".encode(), name.encode() + b"/\xff\x00"]
+    for key in odd:
+        client.put(key, key)
+    found = client.get_many([odd[1], name, odd[0]])
+    assert [kv and kv.value for kv in found] == [odd[1], None, odd[0]]
+    for batch in range(3):
+        client.transaction(then=[Op.put(f"{name}/{batch}-{i:03}", "") for i in range(400)])
+    scanned = list(client.scan(f"{name}/", snapshot=True))
+    assert len(scanned) == 1202
+    assert client.get(scanned[-1].key) == scanned[-1]
+    assert len(list(client.scan(start=f"{name}/0", end=f"{name}/3", limit=1100))) == 1100
+    assert client.delete_prefix(f"{name}/") == 1202
+
+
+def test_transactions(client: Client, name: str) -> None:
+    revision = client.put(name, "old").revision
+    compare = [Compare.revision(name, revision), Compare.exists(f"{name}/x", False)]
+    then = [Op.put(name, "new", return_previous=True), Op.delete(f"{name}/x")]
+    won = client.transaction(compare, then)
+    assert won.succeeded and won.results[0].kv and won.results[0].kv.text == "old"
+    lost = client.transaction(compare, then, [Op.get(name), Op.get(f"{name}/x")])
+    assert not lost.succeeded
+    assert [result.kv and result.kv.revision for result in lost.results] == [won.revision, None]
+
+
+def test_watch_reports_snapshot_changes_and_expiry(client: Client, name: str) -> None:
+    client.put(f"{name}/a", "line\u2028break\n")
+    with client.watch(prefix=f"{name}/", snapshot=True) as watch:
+        existing = next_event(watch)
+        assert existing.snapshot and existing.kv and existing.kv.text == "line\u2028break\n"
+        assert next_event(watch).type == "snapshot_complete"
+        client.transaction(then=[Op.delete(f"{name}/a"), Op.put(f"{name}/b", "", ttl=0.05)])
+        deleted = next_event(watch)
+        assert summary(deleted) == ("delete", f"{name}/a") and not deleted.last_in_transaction
+        cursor = watch.cursor
+    with client.watch(prefix=f"{name}/", cursor=cursor) as watch:
+        assert summary(next_event(watch)) == ("put", f"{name}/b")
+        assert summary(next_event(watch)) == ("expire", f"{name}/b")
+    with pytest.raises(quorate.InvalidArgumentError), client.watch(name, cursor="malformed"):
+        pass
+
+
+def test_lease_outlives_its_ttl_until_it_is_revoked(client: Client, name: str) -> None:
+    losses = queue.Queue[str]()
+    lease = client.grant_lease(3, on_lost=losses.put)
+    client.put(name, "", lease=lease.id)
+    with client.watch(f"{name}/unrenewed") as watch:
+        client.put(f"{name}/unrenewed", "", lease=client.grant_lease(3, keep_alive=False).id)
+        assert [next_event(watch).type, next_event(watch).type] == ["put", "expire"]
+    assert client.get(name) and client.get_lease(lease.id) and not lease.lost
+    client.revoke_lease(lease.id)
+    assert "revoked" in losses.get(timeout=WAIT)
+    assert lease.lost and client.get(name) is None and client.get_lease(lease.id) is None
+
+
+def test_lock_excludes_others_and_reports_its_loss(client: Client, name: str) -> None:
+    losses = queue.Queue[str]()
+    other = client.lock(f"{name}/a b")
+    with pytest.raises(quorate.LockLostError):
+        with client.lock(f"{name}/a b", on_lost=losses.put) as lock:
+            assert not other.acquire(0) and not other.acquire(0.1)
+            assert client.transaction([lock.guard]).succeeded
+            client.delete(f"{name}/a b/.lock")
+            assert losses.get(timeout=WAIT) == lock.wait_lost(WAIT)
+            assert not lock.held and not client.transaction([lock.guard]).succeeded
+    with other:
+        assert other.fencing_token > lock.fencing_token
+    assert list(client.scan(name)) == []
+
+
+def test_waiters_acquire_in_order(endpoints: list[str], name: str) -> None:
+    async def main() -> list[int]:
+        order: list[int] = []
+
+        async def contend(number: int) -> None:
+            async with client.lock(name):
+                order.append(number)
+
+        async with AsyncClient(endpoints, timeout=WAIT) as client:
+            tasks = []
+            async with client.lock(name), client.watch(prefix=f"{name}/.waiters/") as waiters:
+                for number in range(4):
+                    tasks.append(asyncio.create_task(contend(number)))
+                    assert await waiters.poll(WAIT)
+                tasks.pop(1).cancel()
+                left = await waiters.poll(WAIT)
+                assert left and left.type == "delete"
+            await asyncio.gather(*tasks)
+        return order
+
+    assert asyncio.run(main()) == [0, 2, 3]
+
+
+def test_election(client: Client, name: str) -> None:
+    leaders = client.election(name).observe()
+    assert next(leaders) is None
+    with client.election(name, "first") as election:
+        assert next(leaders) == quorate.Holder(b"first", election.fencing_token)
+        election.proclaim("renamed")
+        assert (
+            next(leaders) == election.leader() == quorate.Holder(b"renamed", election.fencing_token)
+        )
+        assert election.held
+    assert next(leaders) is None
+    with pytest.raises(quorate.LockLostError):
+        election.proclaim("too late")
+
+
+def test_documents(client: Client, name: str) -> None:
+    client.create_collection(name, dimension=2, indexes=["n"], text_fields=["title"])
+    assert "author.name" in client.alter_collection(name, add_indexes=["author.name"]).indexes
+    assert name in [collection.name for collection in client.list_collections()]
+    client.insert(name, [Document(f"d/{n}", {"n": n}, [1, n]) for n in range(150)])
+    with pytest.raises(quorate.PreconditionFailedError):
+        client.insert(name, [Document("d/0")])
+    with client.watch(collection=name) as watch:
+        client.update_document(name, "d/7", set={"author.name": "Ada", "title": "hi"}, unset=["n"])
+        assert summary(next_event(watch)) == ("put", "d/7")
+    stored = client.get_document(name, "d/7")
+    assert stored and stored.vector == [1, 7]
+    assert stored.metadata == {"author": {"name": "Ada"}, "title": "hi"}
+    client.replace(name, stored, stored.revision)
+    with pytest.raises(quorate.PreconditionFailedError):
+        client.replace(name, stored, stored.revision)
+    found = list(client.query(name, {"n": {"$gte": 10}}, order_by="n", descending=True))
+    assert [document.metadata["n"] for document in found] == list(range(149, 9, -1))
+    with pytest.raises(ValueError, match="without its vector"):
+        client.upsert(name, found[:1])
+    assert [hit.document.id for hit in client.search(name, vector=[1, 0], limit=1)] == ["d/0"]
+    assert [hit.document.id for hit in client.search(name, text="hi")] == ["d/7"]
+    exists = Compare.exists("d/1").in_collection(name)
+    operations = [
+        Op.update_documents(name, ["d/1"], set={"n": 0}),
+        Op.delete_documents(name, ["d/2"]),
+    ]
+    assert client.transaction([exists], operations).results[1].deleted == 1
+    assert client.count(name, {"n": 0}) == 2
+    assert client.delete_where(name, {"n": {"$gte": 10}}) == 140
+    assert client.delete_documents(name, ["d/0", "missing"]) == 1
+    client.drop_collection(name)
+    assert client.get_collection(name) is None
+
+
+def test_a_retried_insert_survives_an_embedder_failure(
+    client: Client, embedder: EmbeddingServer, name: str
+) -> None:
+    client.create_collection(name, dimension=embedder.dimension, embedder=embedder.config)
+    once = client.with_options(idempotency_key=name)
+    cat = once.insert_text(name, "A cat")
+
+    embedder.broken = True
+    assert once.insert_text(name, "A cat") == cat
+    with pytest.raises(quorate.EmbedderFailedError) as failure:
+        client.insert_text(name, "A dog")
+    assert failure.value.outcome is Outcome.NOT_APPLIED
+
+    embedder.broken = False
+    again = client.with_options(idempotency_key=failure.value.idempotency_key)
+    dog = again.insert_text(name, "A dog")
+    assert [hit.document.id for hit in client.search(name, "dog")] == [dog.id, cat.id]
+
+
+def test_credentials(endpoints: list[str], name: str) -> None:
+    cert, key = os.environ["QUORATE_TEST_CERT"], os.environ["QUORATE_TEST_KEY"]
+    # Without a token, the replica's redirect may lead to an endpoint that is not configured.
+    with Client(endpoints[1], cert=cert, key=key) as client:
+        written = client.put(name, "value")
+        assert client.with_options(after=written.token).get(name)
+        assert len(client.status()["nodes"]) == 3
+    with (
+        Client(endpoints[1], timeout=1) as client,
+        pytest.raises(quorate.NotLeaderError) as failure,
+    ):
+        client.put(name, "value")
+    assert endpoints[0] in str(failure.value) and failure.value.outcome is Outcome.NOT_APPLIED
+    with Client(endpoints, token="wrong") as client, pytest.raises(quorate.UnauthenticatedError):
+        client.get(name)
+    untrusting = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    with Client(endpoints[0], ssl_context=untrusting, timeout=1) as client:
+        with pytest.raises(quorate.UnavailableError, match="CERTIFICATE_VERIFY_FAILED"):
+            client.get(name)
+
+
+def test_writes_and_watches_survive_lost_responses_and_a_switchover(
+    endpoints: list[str], name: str
+) -> None:
+    async def switch_over() -> None:
+        token = Path(os.environ["QUORATE_TOKEN_FILE"]).read_text().strip()
+        headers = {"Authorization": f"Bearer {token}"}
+        async with httpx.AsyncClient(verify=tls(), headers=headers, trust_env=False) as http:
+            reply = await http.post(f"{endpoints[1]}/replication/promote", json={}, timeout=WAIT)
+            assert reply.is_success, reply.text
+
+    async def main() -> None:
+        network = LossyNetwork()
+        options: dict[str, Any] = {"transport": network, "timeout": WAIT}
+        async with AsyncClient(["https://127.0.0.1:1", *endpoints], **options) as client:
+            async with client.watch(name) as watch, client.lock(name) as lock:
+                switchover = asyncio.create_task(switch_over())
+                count = 0
+                while count < 30 or not switchover.done():
+                    count += 1
+                    assert (await client.put(name, str(count))).version == count
+                await switchover
+                for version in range(1, count + 1):
+                    event = await watch.poll(WAIT)
+                    assert event and event.kv and event.kv.version == version
+                assert lock.held and network.watches > 3
+
+    asyncio.run(main())
