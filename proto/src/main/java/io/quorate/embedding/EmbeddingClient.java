@@ -179,14 +179,15 @@ public final class EmbeddingClient {
                     }),
                 end -> body.toString(UTF_8));
     var exchange = http.sendAsync(request, limited);
-    var unused = exchange.whenComplete(
-        (response, failure) -> {
-          if (failure == null) {
-            result.complete(response);
-          } else {
-            result.completeExceptionally(failure);
-          }
-        });
+    var unused =
+        exchange.whenComplete(
+            (response, failure) -> {
+              if (failure == null) {
+                result.complete(response);
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
     try {
       return result.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {

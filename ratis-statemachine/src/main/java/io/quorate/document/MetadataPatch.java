@@ -3,6 +3,7 @@ package io.quorate.document;
 import com.google.protobuf.CodedOutputStream;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Limits;
+import io.quorate.command.MetadataPaths;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.Document;
@@ -36,6 +37,13 @@ record MetadataPatch(
       }
     }
     Fields after = editor.build();
+    if (stored.hasVector() && changesEmbeddedText(before, after)) {
+      return new Result.Rejected(
+          Result.Reason.INVALID,
+          "cannot update field \"%s\" of document \"%s\", because its vector would no longer match the text; upsert the document instead"
+              .formatted(collection.options().getEmbedder().getField(), id),
+          0);
+    }
     int values = MetadataValueOrder.count(after);
     budget.compare(Math.max(0, values - valuesBefore), 0);
     if (values > Math.max(valuesBefore, Limits.WRITE_VALUES)) {
@@ -51,6 +59,14 @@ record MetadataPatch(
           Result.Reason.INVALID, StoredCollection.tooManyIndexedValues(id, indexed), 0);
     }
     return null;
+  }
+
+  private boolean changesEmbeddedText(Fields before, Fields after) {
+    String field = collection.options().getEmbedder().getField();
+    return collection.options().hasEmbedder()
+        && !new MetadataPaths(before)
+            .scalars(field)
+            .equals(new MetadataPaths(after).scalars(field));
   }
 
   /** Returns the size that the stored vector has within an encoded document. */
