@@ -72,7 +72,7 @@ class ArchiveLogTest {
             "3 delete-range: delete k",
             "5 transaction: put k",
             "6 put: put k",
-            "7 expire-leases: delete k"),
+            "7 expire-leases: expire k"),
         rows(new ChangeFilter("", KEY, false)));
     assertEquals(
         List.of("3 put: put k2", "3 delete-range: delete k", "3 delete-range: delete k2"),

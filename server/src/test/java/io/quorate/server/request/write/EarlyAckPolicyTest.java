@@ -115,6 +115,7 @@ class EarlyAckPolicyTest {
           EnumSet.complementOf(
               EnumSet.of(
                   Result.Reason.ALREADY_EXISTS,
+                  Result.Reason.IDEMPOTENCY_KEY_REUSED,
                   Result.Reason.INVALID,
                   Result.Reason.TOO_LARGE,
                   Result.Reason.REFUSED)),
