@@ -8,8 +8,10 @@ import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
 import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.request.lock.LockService;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.transport.grpc.AuthService;
+import io.quorate.server.transport.grpc.GrpcLockService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.grpc.WatchService;
@@ -41,6 +43,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private volatile @Nullable Group current;
   private volatile @Nullable KvService kvService;
+  private volatile @Nullable LockService lockService;
 
   /**
    * Creates the lifecycle manager of this node's Raft group, without opening the group.
@@ -111,6 +114,9 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     // The interceptor counts a watch toward the rate limit, like any other call.
     grpc.add(new WatchService(overHttp, errors));
     grpc.add(admin.clusterService(group::clusterApi, errors));
+    var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
+    lockService = locks;
+    grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();
     http.serve(new KvApi(overHttp, overHttp, overHttp), group.clusterApi());
@@ -126,6 +132,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     current = null;
     http.suspend();
     grpc.suspend();
+    closeLocks();
     KvService service = kvService;
     if (service != null) {
       service.close();
@@ -136,6 +143,13 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     groups.close(group.spec().groupId());
   }
 
+  private void closeLocks() {
+    LockService locks = lockService;
+    if (locks != null) {
+      locks.close();
+    }
+  }
+
   /** Ends the watches, and waits briefly for in-flight client requests to complete. */
   @Override
   public void close() {
@@ -143,6 +157,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     if (group != null) {
       group.closeWatches();
     }
+    closeLocks();
     KvService service = kvService;
     try {
       http.drain(DRAIN_TIMEOUT);

@@ -27,6 +27,7 @@ import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.request.embedding.Embedders;
 import io.quorate.server.request.embedding.EmbeddingReads;
+import io.quorate.server.request.lock.LockService;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.watch.WatchManager;
@@ -42,6 +43,7 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.ClusterService;
+import io.quorate.server.transport.grpc.GrpcLockService;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.grpc.KvService;
 import io.quorate.server.transport.grpc.WatchService;
@@ -328,11 +330,14 @@ public final class MirrorNode implements ServerNode {
     var service = new KvService(overGrpc, overGrpc, reporter, errors);
     grpc.add(service);
     grpc.add(new WatchService(overHttp, errors));
+    var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
+    grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(admin, authorizer, errors));
     http.serve(new KvApi(overHttp, overHttp, overHttp), admin);
     resources.add(
         () -> {
           watches.close();
+          locks.close();
           http.drain(DRAIN_TIMEOUT);
           service.drain(DRAIN_TIMEOUT);
         });

@@ -20,6 +20,7 @@ import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
@@ -48,6 +49,8 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
               rule(
                   AUTHENTICATED,
                   ServerReflectionGrpc.getServerReflectionInfoMethod(),
+                  LockGrpc.getAcquireMethod(),
+                  LockGrpc.getReleaseMethod(),
                   AuthGrpc.getWhoAmIMethod(),
                   KvGrpc.getStreamMethod(),
                   KvGrpc.getWriteMethod(),

@@ -13,6 +13,7 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.RequestException;
@@ -53,6 +54,7 @@ final class ServiceRegistry extends HandlerRegistry {
                 WatchGrpc.getServiceDescriptor(),
                 AuthGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
+                LockGrpc.getServiceDescriptor(),
                 LogShippingGrpc.getServiceDescriptor(),
                 NodeGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())

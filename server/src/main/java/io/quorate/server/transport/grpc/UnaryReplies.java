@@ -21,9 +21,22 @@ final class UnaryReplies {
   <R> void send(StreamObserver<R> observer, Supplier<CompletableFuture<R>> call) {
     // With a cancel handler installed, gRPC drops a reply to a canceled call instead of throwing.
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
+    forward(AsyncCalls.call(call), observer);
+  }
+
+  /** Like {@link #send}, but cancels the future if the client cancels the call or disconnects. */
+  <R> void sendCancelable(StreamObserver<R> observer, CompletableFuture<R> result) {
+    ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> result.cancel(false));
+    forward(result, observer);
+  }
+
+  private <R> void forward(CompletableFuture<R> result, StreamObserver<R> observer) {
     AsyncCalls.whenDone(
-        AsyncCalls.call(call),
+        result,
         (reply, failure) -> {
+          if (result.isCancelled() && ((ServerCallStreamObserver<R>) observer).isCancelled()) {
+            return;
+          }
           if (failure != null) {
             observer.onError(errors.toStatus(failure));
           } else {

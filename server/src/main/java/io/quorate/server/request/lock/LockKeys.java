@@ -1,0 +1,149 @@
+package io.quorate.server.request.lock;
+
+import com.google.protobuf.ByteString;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.Relation;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.server.api.RequestException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of one lock, and the transactions that change them. Each transaction can be repeated
+ * after an unknown outcome. A lease never has both the holder key and a waiter key.
+ *
+ * <p>Except for {@link #release}, both branches of every transaction end by reading the holder key
+ * and then the lease's waiter key.
+ *
+ * @param prefix the common prefix of the keys, {@code NAME/.}
+ */
+record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
+  private static final int MAX_NAME_BYTES = 1024;
+
+  /** Returns the keys of the lock, or throws {@code INVALID_ARGUMENT} if the name is invalid. */
+  static LockKeys of(String name) {
+    int size = ByteString.copyFromUtf8(name).size();
+    if (size == 0 || size > MAX_NAME_BYTES) {
+      throw RequestException.invalid(
+          "lock name must have 1 to %d bytes; found %d".formatted(MAX_NAME_BYTES, size));
+    }
+    // The keys of such a lock would be mistaken for waiters of another lock.
+    if ((name + "/").contains("/.waiters/")) {
+      throw RequestException.invalid(
+          "lock name \"" + name + "\" contains the reserved path segment \".waiters\"");
+    }
+    return new LockKeys(
+        ByteString.copyFromUtf8(name + "/."),
+        ByteString.copyFromUtf8(name + "/.lock"),
+        ByteString.copyFromUtf8(name + "/.waiters/"));
+  }
+
+  ByteString waiter(long lease) {
+    return waiters.concat(ByteString.copyFromUtf8(Long.toUnsignedString(lease)));
+  }
+
+  /** Returns a scan that finds one waiter, if there are any. */
+  ScanRequest anyWaiter() {
+    // The character '0' follows the '/' that ends the prefix.
+    ByteString end = waiters.substring(0, waiters.size() - 1).concat(ByteString.copyFromUtf8("0"));
+    return ScanRequest.newBuilder()
+        .setStart(waiters)
+        .setEnd(end)
+        .setLimit(1)
+        .setKeysOnly(true)
+        .build();
+  }
+
+  /** Takes a free lock without joining its queue. */
+  Transaction take(long lease, ByteString value) {
+    return thenRead(
+        lease,
+        Transaction.newBuilder()
+            .addCompares(absent(holder))
+            .addCompares(absent(waiter(lease)))
+            .addThen(put(holder, value, lease)));
+  }
+
+  /** Joins the queue, unless the lease is already waiting or holds the lock. */
+  Transaction enqueue(long lease, ByteString value) {
+    return thenRead(
+        lease,
+        Transaction.newBuilder()
+            .addCompares(heldBy(lease).setRelation(Relation.NOT_EQUAL))
+            .addCompares(absent(waiter(lease)))
+            .addThen(put(waiter(lease), value, lease)));
+  }
+
+  /**
+   * Turns the first waiter into the holder, if the lock is free.
+   *
+   * @param predecessor a waiter key that may still be ahead in the queue, and must be gone
+   */
+  Transaction claim(
+      long lease, KeyValue place, ByteString value, @Nullable ByteString predecessor) {
+    var claim =
+        Transaction.newBuilder()
+            .addCompares(absent(holder))
+            .addCompares(
+                Compare.newBuilder()
+                    .setKey(place.getKey())
+                    .setCreateRevision(place.getCreateRevision()))
+            .addThen(put(holder, value, lease))
+            .addThen(delete(place.getKey()));
+    if (predecessor != null) {
+      claim.addCompares(absent(predecessor));
+    }
+    return thenRead(lease, claim);
+  }
+
+  /**
+   * Succeeds if the lease holds the lock. It changes nothing, but its write concern also covers the
+   * earlier write that created the holder key. The delete makes it require the write permission.
+   */
+  Transaction confirm(long lease) {
+    return thenRead(
+        lease, Transaction.newBuilder().addCompares(heldBy(lease)).addThen(delete(waiter(lease))));
+  }
+
+  /** Deletes the holder key if it belongs to the lease, and the lease's waiter key otherwise. */
+  Transaction release(long lease) {
+    return Transaction.newBuilder()
+        .addCompares(heldBy(lease))
+        .addThen(delete(holder))
+        .addOtherwise(delete(waiter(lease)))
+        .build();
+  }
+
+  private Transaction thenRead(long lease, Transaction.Builder transaction) {
+    List<TransactionOperation> reads = List.of(get(holder), get(waiter(lease)));
+    return transaction.addAllThen(reads).addAllOtherwise(reads).build();
+  }
+
+  private Compare.Builder heldBy(long lease) {
+    return Compare.newBuilder().setKey(holder).setLeaseId(lease);
+  }
+
+  private static Compare absent(ByteString key) {
+    return Compare.newBuilder().setKey(key).setExists(false).build();
+  }
+
+  private static TransactionOperation put(ByteString key, ByteString value, long lease) {
+    return TransactionOperation.newBuilder()
+        .setPut(Put.newBuilder().setKey(key).setValue(value).setLeaseId(lease))
+        .build();
+  }
+
+  private static TransactionOperation delete(ByteString key) {
+    return TransactionOperation.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
+  }
+
+  private static TransactionOperation get(ByteString key) {
+    return TransactionOperation.newBuilder().setGet(Get.newBuilder().setKey(key)).build();
+  }
+}

@@ -1,0 +1,142 @@
+package io.quorate.server.request.lock;
+
+import io.quorate.proto.v1.AcquireLockReply;
+import io.quorate.proto.v1.AcquireLockRequest;
+import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ReleaseLockReply;
+import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.LockApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WatchApi;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.VirtualThreadExecutor;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+
+/** The entry point for lock requests on a node, shared by gRPC and HTTP. Thread-safe. */
+public final class LockService implements LockApi, AutoCloseable {
+  private static final int MAX_WAIT_MS = 60_000;
+  private static final int MAX_VALUE_BYTES = 4096;
+  private static final int MAX_CALLS = 10_000;
+  private static final int RETRY_AFTER_MS = 100;
+
+  private final KvApi kv;
+  private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
+  private final LockQueues queues;
+  private final Semaphore calls = new Semaphore(MAX_CALLS);
+
+  /**
+   * Creates the service.
+   *
+   * @param kv performs the reads and writes of callers, and must check their permissions
+   * @param watches follows the queues for this node itself; callers never receive its events
+   */
+  public LockService(KvApi kv, WatchApi watches) {
+    this.kv = kv;
+    this.queues = new LockQueues(watches, threads);
+  }
+
+  @Override
+  public CompletableFuture<AcquireLockReply> acquire(
+      AcquireLockRequest request, RequestContext context) {
+    return AsyncCalls.call(
+        () -> {
+          validate(request);
+          var acquisition = new Acquisition(request, new LockStore(kv, context), queues);
+          var reply = new CompletableFuture<AcquireLockReply>();
+          threads.execute(() -> run(acquisition, reply));
+          return reply;
+        });
+  }
+
+  private void run(Acquisition acquisition, CompletableFuture<AcquireLockReply> reply) {
+    if (!calls.tryAcquire()) {
+      reply.completeExceptionally(
+          RequestException.overloaded(
+              RETRY_AFTER_MS,
+              "this node has reached its limit of " + MAX_CALLS + " lock requests"));
+      return;
+    }
+    Thread thread = Thread.currentThread();
+    NodeThreads.whenDone(
+        reply,
+        (_, _) -> {
+          if (reply.isCancelled()) {
+            thread.interrupt();
+          }
+        });
+    try {
+      reply.complete(acquisition.run());
+    } catch (RuntimeException e) {
+      reply.completeExceptionally(e);
+    } finally {
+      calls.release();
+    }
+  }
+
+  @Override
+  public CompletableFuture<ReleaseLockReply> release(
+      ReleaseLockRequest request, RequestContext context) {
+    return AsyncCalls.call(
+        () -> {
+          LockKeys keys = LockKeys.of(request.getName());
+          long lease = request.getLeaseId();
+          validateLease(lease);
+          CompletableFuture<WriteReply> write =
+              new LockStore(kv, context).write(keys.release(lease));
+          if (!write.isCompletedExceptionally()) {
+            queues.handOver(keys, lease);
+          }
+          return write.thenApply(
+              reply ->
+                  ReleaseLockReply.newBuilder()
+                      .setReleased(reply.getResult().getTransaction().getSucceeded())
+                      .build());
+        });
+  }
+
+  @Override
+  public CompletableFuture<ReadReply> holder(
+      String name, ReadOptions options, RequestContext context) {
+    return AsyncCalls.call(
+        () -> {
+          var get = Get.newBuilder().setKey(LockKeys.of(name).holder());
+          return kv.reads()
+              .read(ReadRequest.newBuilder().setOptions(options).setGet(get).build(), context);
+        });
+  }
+
+  private static void validate(AcquireLockRequest request) {
+    validateLease(request.getLeaseId());
+    long waitMs = Integer.toUnsignedLong(request.getWaitMs());
+    if (waitMs > MAX_WAIT_MS) {
+      throw RequestException.invalid(
+          "wait_ms must be at most %d; found %d. Repeat the request to wait longer"
+              .formatted(MAX_WAIT_MS, waitMs));
+    }
+    if (request.getValue().size() > MAX_VALUE_BYTES) {
+      throw RequestException.tooLarge(
+          "the value of a lock must have at most %d bytes; found %d"
+              .formatted(MAX_VALUE_BYTES, request.getValue().size()));
+    }
+  }
+
+  private static void validateLease(long lease) {
+    if (lease == 0) {
+      throw RequestException.invalid("a lock requires a lease; grant one and pass its ID");
+    }
+  }
+
+  /** Fails the waiting requests with {@code UNAVAILABLE}. Their leases keep their places. */
+  @Override
+  public void close() {
+    threads.close();
+  }
+}
