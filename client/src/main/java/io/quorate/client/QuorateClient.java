@@ -61,6 +61,12 @@ public interface QuorateClient extends AutoCloseable {
   /** {@return the lease API, with this client's default settings} */
   Leases leases();
 
+  /** {@return the API for distributed locks} */
+  Locks locks();
+
+  /** {@return the API for electing a leader among the instances of an application} */
+  Elections elections();
+
   /** {@return the API for cluster status, membership and leadership} */
   Admin admin();
 

@@ -72,7 +72,7 @@ final class CallDispatcher implements Connection.Events {
   private final Runnable onNewEpoch;
   private final Set<Call> outstanding = new LinkedHashSet<>();
   private final Set<Call> waiting = new LinkedHashSet<>();
-  private boolean closed;
+  private volatile boolean closed;
 
   /** The highest epoch that a node has reported, or 0. */
   private long epoch;

@@ -6,9 +6,11 @@ import io.quorate.client.ClientSettings;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.Consistency;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.Elections;
 import io.quorate.client.HistoryRecording;
 import io.quorate.client.Kv;
 import io.quorate.client.Leases;
+import io.quorate.client.Locks;
 import io.quorate.client.OperationId;
 import io.quorate.client.OperationOutcome;
 import io.quorate.client.QuorateClient;
@@ -84,6 +86,16 @@ public final class ClientImpl implements QuorateClient {
   @Override
   public Leases leases() {
     return new LeasesImpl(context, new LeaseCalls(kvCalls), callOptions);
+  }
+
+  @Override
+  public Locks locks() {
+    return new LocksImpl(LockCalls.of(context, kvCalls, callOptions));
+  }
+
+  @Override
+  public Elections elections() {
+    return new ElectionsImpl(LockCalls.of(context, kvCalls, callOptions));
   }
 
   @Override

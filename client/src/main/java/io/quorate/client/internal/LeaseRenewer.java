@@ -35,17 +35,20 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private volatile @Nullable Future<?> renewal;
   private volatile @Nullable Future<?> expiryCheck;
 
-  LeaseRenewer(ClientContext context, LeaseCalls leases, CallOptions callOptions, Lease lease) {
+  LeaseRenewer(
+      ClientContext context,
+      LeaseCalls leases,
+      CallOptions callOptions,
+      WriteConcern renewalConcern,
+      Lease lease) {
     this.context = context;
     this.leases = leases;
     this.lease = lease;
     this.revokeOptions = callOptions;
     // Cap the renewal timeout so that there is time for another attempt before the lease expires.
-    // Use the default write concern, because a stronger one could make the renewal wait for an
-    // unavailable member.
     var third = lease.ttl().dividedBy(3);
     var capped = callOptions.timeout().compareTo(third) > 0 ? callOptions.with(third) : callOptions;
-    this.callOptions = capped.with(WriteConcern.DEFAULT);
+    this.callOptions = capped.with(renewalConcern);
   }
 
   void start() {

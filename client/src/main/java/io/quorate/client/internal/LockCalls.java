@@ -1,0 +1,85 @@
+package io.quorate.client.internal;
+
+import io.quorate.client.Consistency;
+import io.quorate.client.Kv;
+import io.quorate.client.Lease;
+import io.quorate.client.Leases;
+import io.quorate.client.LockHolder;
+import io.quorate.client.ReadPreference;
+import io.quorate.client.WriteConcern;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The settings and the calls that locks and elections share. Thread-safe.
+ *
+ * @param ttl the time to live of the leases
+ */
+record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Duration ttl) {
+  private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
+
+  /** Creates an instance that keeps only the timeout of the client's default options. */
+  static LockCalls of(ClientContext context, KvCalls kvCalls, CallOptions defaults) {
+    var options =
+        defaults
+            .with(WriteConcern.MAJORITY)
+            .with(Consistency.LINEARIZABLE)
+            .with(ReadPreference.PRIMARY_PREFERRED);
+    return new LockCalls(context, kvCalls, options, DEFAULT_TTL);
+  }
+
+  static String holderKey(String name) {
+    return name + "/.lock";
+  }
+
+  /** Runs a cleanup call that must not be skipped because the thread has been interrupted. */
+  static void uninterruptibly(Runnable call) {
+    var interrupted = Thread.interrupted();
+    try {
+      call.run();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  LockCalls withTtl(Duration other) {
+    return new LockCalls(context, kvCalls, options, other);
+  }
+
+  Kv kv() {
+    return new KvImpl(context, kvCalls, options);
+  }
+
+  Leases leases() {
+    return new LeasesImpl(context, new LeaseCalls(kvCalls), options);
+  }
+
+  UnaryRpcClient unary() {
+    return new UnaryRpcClient(context);
+  }
+
+  /**
+   * Starts renewing a lease. The renewals need a majority too, or else an isolated async primary
+   * could keep renewing a lock that its successor has already given to another client.
+   */
+  LeaseRenewer keepAlive(Lease lease) {
+    var renewer =
+        new LeaseRenewer(context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease);
+    renewer.start();
+    return renewer;
+  }
+
+  Optional<HeldLock> acquire(String name, String value, Duration wait) {
+    return new LockAcquisition(this, name, value, wait).run();
+  }
+
+  Optional<LockHolder> holder(String name) {
+    return kv().get(holderKey(name)).kv().map(HolderWatch::holder);
+  }
+
+  HolderWatch watch(String name, HolderWatch.Listener listener) {
+    return new HolderWatch(context, kv().watch(holderKey(name)), listener);
+  }
+}
