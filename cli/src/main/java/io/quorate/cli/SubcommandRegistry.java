@@ -26,6 +26,8 @@ import io.quorate.cli.local.PauseCommand;
 import io.quorate.cli.local.ResumeCommand;
 import io.quorate.cli.local.StartCommand;
 import io.quorate.cli.local.UpCommand;
+import io.quorate.cli.lock.ElectCommand;
+import io.quorate.cli.lock.LockCommand;
 import io.quorate.cli.recover.RecoverCommand;
 import io.quorate.cli.replication.ReplicationCommand;
 import io.quorate.cli.security.AuthCommand;
@@ -61,6 +63,8 @@ final class SubcommandRegistry {
     ALL.put("kv", KvCommand::new);
     ALL.put("watch", WatchCommand::new);
     ALL.put("lease", LeaseCommand::new);
+    ALL.put("lock", LockCommand::new);
+    ALL.put("elect", ElectCommand::new);
     ALL.put("collection", CollectionCommand::new);
     ALL.put("doc", DocCommand::new);
     ALL.put("txn", TxnCommand::new);

@@ -20,6 +20,7 @@ final class EnvironmentSettings {
       Set.of(
           "QUORATE_ENDPOINTS",
           "QUORATE_REGION",
+          "QUORATE_FENCING_TOKEN",
           "QUORATE_JVM_OPTS",
           "QUORATE_CACERT",
           "QUORATE_CLIENT_CERT",

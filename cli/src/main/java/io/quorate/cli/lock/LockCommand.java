@@ -1,0 +1,114 @@
+package io.quorate.cli.lock;
+
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.DurationConverter;
+import io.quorate.cli.EmptyArgumentCheck;
+import io.quorate.client.DistributedLock;
+import io.quorate.client.LockHolder;
+import io.quorate.client.LockLoss;
+import io.quorate.client.QuorateClient;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code quorate lock}. */
+@Command(
+    name = "lock",
+    showEndOfOptionsDelimiterInUsageHelp = true,
+    description = {
+      "Runs a command while holding a distributed lock.",
+      "Waits for the lock, runs COMMAND with QUORATE_FENCING_TOKEN set, releases the lock, and"
+          + " returns the exit code of COMMAND. If the lock is lost, stops COMMAND and its"
+          + " descendants and exits with code 4.",
+      "Without COMMAND, prints the fencing token and holds the lock until interrupted."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate lock locks/migration -- ./migrate.sh",
+      "  quorate lock locks/report --no-wait -- make report"
+    })
+public final class LockCommand extends LockHoldingCommand {
+  /** The exit code with which shells report a command that cannot be run. */
+  private static final int CANNOT_RUN = 127;
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "Name of the lock.")
+  private String name = "";
+
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "COMMAND",
+      description = "Program to run, and its arguments.")
+  @EmptyArgumentCheck.Allowed
+  private List<String> command = new ArrayList<>();
+
+  @Option(
+      names = "--kill-after",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Time between SIGTERM and SIGKILL when stopping COMMAND (default: 2s).")
+  private Duration killAfter = Duration.ofSeconds(2);
+
+  @Override
+  protected int run(QuorateClient client) throws IOException, ExecutionException {
+    if (!command.isEmpty() && command.getFirst().isEmpty()) {
+      throw usage("COMMAND is empty; check for an unset shell variable");
+    }
+    requireEncodableArguments();
+    return hold(
+        name,
+        (ttl, wait) -> client.locks().withTtl(ttl).tryAcquire(name, wait),
+        (lock, lost, signals) -> {
+          if (!command.isEmpty()) return runCommand(lock, lost);
+          if (output().json()) {
+            output().document(json(name, new LockHolder("", lock.fencingToken(), lock.leaseId())));
+          } else {
+            output().line("acquired " + name + ", fencing token " + lock.fencingToken());
+          }
+          return awaitSignal(lost, signals);
+        });
+  }
+
+  /** The JVM would silently pass a question mark for each character that the locale lacks. */
+  private void requireEncodableArguments() {
+    var encoder = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")).newEncoder();
+    for (var argument : command) {
+      if (!encoder.canEncode(argument)) {
+        throw usage("cannot pass '" + argument + "' to COMMAND in this locale; set LC_ALL=C.UTF-8");
+      }
+    }
+  }
+
+  private int runCommand(DistributedLock lock, CompletableFuture<LockLoss> lost)
+      throws InterruptedException, ExecutionException {
+    if (Thread.interrupted()) throw new InterruptedException();
+    if (!lock.isHeld()) throw lockLost(lost.get().message() + "; the command was not started");
+    var process = start(lock);
+    try {
+      CompletableFuture.anyOf(process.onExit(), lost).get();
+      if (lock.isHeld()) return process.exitValue();
+      var fate = process.isAlive() ? "was stopped" : "had exited with code " + process.exitValue();
+      throw lockLost(lost.get().message() + "; the command " + fate);
+    } finally {
+      if (process.isAlive()) ProcessTree.stop(process, killAfter);
+    }
+  }
+
+  private Process start(DistributedLock lock) {
+    var builder = new ProcessBuilder(command).inheritIO();
+    builder.environment().put("QUORATE_FENCING_TOKEN", Long.toString(lock.fencingToken()));
+    try {
+      return builder.start();
+    } catch (IOException e) {
+      throw CommandFailure.of(CANNOT_RUN, "CANNOT_RUN", String.valueOf(e.getMessage()));
+    }
+  }
+}
