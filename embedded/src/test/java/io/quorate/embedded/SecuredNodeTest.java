@@ -10,11 +10,13 @@ import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Grant;
 import io.quorate.client.IssuedToken;
+import io.quorate.client.LockLoss;
 import io.quorate.client.Permission;
 import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.ScanOptions;
 import io.quorate.client.TlsOptions;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnsafeOperationException;
@@ -33,6 +35,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -119,6 +122,34 @@ class SecuredNodeTest {
 
       assertThrows(PermissionDeniedException.class, () -> client.kv().get("other"));
       assertThrows(PermissionDeniedException.class, () -> client.admin().status());
+    }
+  }
+
+  @Test
+  void locksNeedThePermissionsOnTheirKeys() {
+    auth.createRole("locker", List.of(Grant.keys(Permission.ADMIN, "app/")));
+    auth.createRole("leases", List.of(Grant.keys(Permission.ADMIN, "elsewhere/")));
+    auth.createUser("locker", List.of("locker", "leases"));
+    try (QuorateClient owner = app();
+        QuorateClient other =
+            anonymous().token(auth.createToken("locker", "test").secret()).build()) {
+      assertThrows(PermissionDeniedException.class, () -> owner.locks().acquire("other"));
+      assertThrows(
+          PermissionDeniedException.class, () -> owner.elections().observe("other", _ -> {}));
+
+      // The lock passes between users, although neither may use the other's lease.
+      var first = owner.locks().acquire("app/lock");
+      var waiter = CompletableFuture.supplyAsync(() -> other.locks().acquire("app/lock"));
+      var waiters = ScanOptions.prefix("app/lock/.waiters/");
+      ReplicatedNodes.soon().until(() -> !owner.kv().scanPage(waiters).kvs().isEmpty());
+      first.close();
+      try (var second = waiter.join()) {
+        var lost = new CompletableFuture<LockLoss>();
+        second.onLost(lost::complete);
+        auth.revokeRole("locker", "locker");
+        assertEquals(LockLoss.Reason.WATCH_FAILED, lost.join().reason());
+      }
+      assertTrue(owner.locks().holder("app/lock").isEmpty());
     }
   }
 

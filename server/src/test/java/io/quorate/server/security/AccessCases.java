@@ -13,6 +13,7 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import java.util.ArrayList;
@@ -74,6 +75,7 @@ final class AccessCases {
     keys();
     documents();
     transactions();
+    locks();
     administration();
     http();
     httpKeys();
@@ -159,6 +161,13 @@ final class AccessCases {
         OK,
         READ_DOCUMENTS);
     branches("get { key: 'a/k' }", READ_KEYS);
+  }
+
+  private void locks() {
+    String lock = "name: 'a/$NEW' lease_id: $LEASE";
+    add(LockGrpc.getAcquireMethod(), lock, OK, WRITE_KEYS, READ_KEYS);
+    add(LockGrpc.getAcquireMethod(), lock + " wait_ms: 1", OK, WRITE_KEYS, READ_KEYS);
+    add(LockGrpc.getReleaseMethod(), lock, OK, WRITE_KEYS, READ_KEYS);
   }
 
   private void administration() {

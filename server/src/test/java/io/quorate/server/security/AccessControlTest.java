@@ -28,6 +28,7 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
@@ -78,6 +79,7 @@ class AccessControlTest {
           KvGrpc.getServiceDescriptor(),
           WatchGrpc.getServiceDescriptor(),
           ClusterGrpc.getServiceDescriptor(),
+          LockGrpc.getServiceDescriptor(),
           AuthGrpc.getServiceDescriptor(),
           SnapshotsGrpc.getServiceDescriptor(),
           ServerReflectionGrpc.getServiceDescriptor());

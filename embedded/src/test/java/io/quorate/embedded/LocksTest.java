@@ -1,0 +1,280 @@
+package io.quorate.embedded;
+
+import static io.quorate.embedded.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.client.CancelledException;
+import io.quorate.client.DistributedLock;
+import io.quorate.client.InvalidArgumentException;
+import io.quorate.client.KeyValue;
+import io.quorate.client.LockHolder;
+import io.quorate.client.LockLoss;
+import io.quorate.client.Locks;
+import io.quorate.client.Op;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.TooLargeException;
+import io.quorate.client.Transaction;
+import io.quorate.proto.v1.AcquireLockReply;
+import io.quorate.proto.v1.AcquireLockRequest;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.server.transport.rpc.NodeChannels;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests locks and elections through the Java client and the gRPC service. */
+@Timeout(60)
+class LocksTest {
+  private static final Duration LONG = Duration.ofMinutes(10);
+
+  private static EmbeddedNode node;
+  private static NodeChannels channels;
+  private static QuorateClient client;
+  private static Locks locks;
+
+  @BeforeAll
+  static void start() {
+    node = Quorate.embedded().start();
+    channels = new NodeChannels();
+    client = node.client();
+    locks = client.locks().withTtl(LONG);
+  }
+
+  @AfterAll
+  static void stop() {
+    channels.close();
+    node.close();
+  }
+
+  @Test
+  void waitersAcquireInOrderWithIncreasingTokens() {
+    var first = locks.acquire("order");
+    var waiters = new ArrayList<CompletableFuture<DistributedLock>>();
+    while (waiters.size() < 5) {
+      waiters.add(inBackground(() -> locks.acquire("order")));
+      awaitWaiters("order", waiters.size());
+    }
+    var holder = first;
+    while (!waiters.isEmpty()) {
+      assertTrue(waiters.stream().noneMatch(CompletableFuture::isDone));
+      holder.close();
+      var next = waiters.removeFirst().join();
+      assertTrue(next.fencingToken() > holder.fencingToken());
+      holder = next;
+    }
+    holder.close();
+    assertEquals(List.of(), keys("order/"));
+    assertEquals(Optional.empty(), client.leases().get(first.leaseId()));
+  }
+
+  @Test
+  void aCallThatGivesUpLeavesTheQueue() {
+    try (var _ = locks.tryAcquire("busy").orElseThrow()) {
+      assertEquals(Optional.empty(), locks.tryAcquire("busy"));
+      assertEquals(Optional.empty(), locks.tryAcquire("busy", Duration.ofMillis(30)));
+      assertEquals(List.of(), keys("busy/.waiters/"));
+
+      var thread = new CompletableFuture<Thread>();
+      var waiter =
+          inBackground(
+              () -> {
+                thread.complete(Thread.currentThread());
+                assertThrows(CancelledException.class, () -> locks.acquire("busy"));
+                return Thread.interrupted();
+              });
+      awaitWaiters("busy", 1);
+      thread.join().interrupt();
+      assertTrue(waiter.join(), "the interrupt status must stay set");
+      assertEquals(List.of(), keys("busy/.waiters/"));
+    }
+  }
+
+  @Test
+  void aFormerHolderIsNotifiedAndCanNeitherWriteNorRelease() {
+    var former = locks.acquire("stolen");
+    var write = Transaction.when(former.guard()).then(Op.put("stolen-data", "x"));
+    assertTrue(client.kv().transaction(write).succeeded());
+    var _ = client.kv().delete("stolen/.lock");
+    try (var current = locks.acquire("stolen")) {
+      assertEquals(LockLoss.Reason.REMOVED, loss(former).join().reason());
+      assertFalse(former.isHeld());
+      assertFalse(client.kv().transaction(write).succeeded());
+      former.close();
+      assertEquals(current.fencingToken(), locks.holder("stolen").orElseThrow().fencingToken());
+    }
+  }
+
+  @Test
+  void aWaiterWhoseLeaseEndsRejoinsAtTheEnd() {
+    var holder = locks.acquire("rejoin");
+    var first = inBackground(() -> locks.acquire("rejoin"));
+    long lease = awaitWaiters("rejoin", 1).getFirst().leaseId().orElseThrow();
+    var second = inBackground(() -> locks.acquire("rejoin"));
+    awaitWaiters("rejoin", 2);
+    var _ = client.leases().revoke(lease);
+    awaitWaiters("rejoin", 2);
+    holder.close();
+    second.join().close();
+    first.join().close();
+  }
+
+  @Test
+  void closingTheClientEndsItsLocksAndWaits() {
+    var other = QuorateClient.connect(node.address());
+    var theirs = other.locks().withTtl(Duration.ofSeconds(1));
+    var lost = loss(theirs.acquire("crash"));
+    var waiter = inBackground(() -> theirs.acquire("crash"));
+    awaitWaiters("crash", 1);
+    other.close();
+    assertEquals(LockLoss.Reason.CLIENT_CLOSED, lost.join().reason());
+    var failure = assertThrows(CompletionException.class, waiter::join);
+    assertInstanceOf(QuorateException.class, failure.getCause());
+    // Both leases expire.
+    locks.acquire("crash").close();
+  }
+
+  @Test
+  void observersSeeEachLeaderAndValue() throws InterruptedException {
+    var elections = client.elections();
+    var seen = new LinkedBlockingQueue<Optional<LockHolder>>();
+    try (var _ = elections.observe("chair", seen::add)) {
+      assertEquals(Optional.empty(), seen.take());
+      var leader = elections.campaign("chair", "a");
+      var next = inBackground(() -> elections.campaign("chair", "b"));
+      awaitWaiters("chair", 1);
+      assertEquals("a", seen.take().orElseThrow().value());
+      assertTrue(leader.proclaim("a2"));
+      var proclaimed = Optional.of(new LockHolder("a2", leader.fencingToken(), leader.leaseId()));
+      assertEquals(proclaimed, seen.take());
+      assertEquals(proclaimed, elections.leader("chair"));
+      assertTrue(leader.isHeld());
+      leader.resign();
+      assertEquals(Optional.empty(), seen.take());
+      assertEquals("b", seen.take().orElseThrow().value());
+      assertFalse(leader.proclaim("late"));
+      next.join().resign();
+    }
+  }
+
+  @Test
+  void repeatedRequestsKeepThePlaceAndTheToken() {
+    long holder = lease();
+    long waiter = lease();
+    var granted = acquire("repeat", holder, 0);
+    assertTrue(granted.getAcquired());
+    long place = acquire("repeat", waiter, 1).getQueuedRevision();
+    assertEquals(place, acquire("repeat", waiter, 1).getQueuedRevision());
+    var again = acquire("repeat", holder, 1);
+    assertTrue(again.getAcquired());
+    assertEquals(granted.getHolder(), again.getHolder());
+
+    assertTrue(release("repeat", holder));
+    assertFalse(acquire("repeat", lease(), 0).getAcquired(), "must not overtake an absent waiter");
+    soon().until(() -> acquire("repeat", waiter, 0).getAcquired());
+    assertFalse(release("repeat", holder));
+    assertEquals(waiter, locks.holder("repeat").orElseThrow().leaseId());
+  }
+
+  @Test
+  void aWaitingRequestEndsWhenItsPlaceIsGone() {
+    assertTrue(acquire("gone", lease(), 0).getAcquired());
+    long lease = lease();
+    var withdrawn = inBackground(() -> acquire("gone", lease, 60_000));
+    awaitWaiters("gone", 1);
+    assertFalse(release("gone", lease));
+    assertFalse(withdrawn.join().getAcquired());
+    assertEquals(List.of(), keys("gone/.waiters/"));
+
+    var revoked = inBackground(() -> failure(() -> acquire("gone", lease, 60_000)));
+    awaitWaiters("gone", 1);
+    var _ = client.leases().revoke(lease);
+    assertEquals(Status.Code.NOT_FOUND, revoked.join());
+  }
+
+  @Test
+  void invalidRequestsAreRejected() {
+    for (var name : List.of("", "x".repeat(1025), "a/.waiters", "a/.waiters/1")) {
+      assertThrows(InvalidArgumentException.class, () -> locks.acquire(name));
+    }
+    assertThrows(InvalidArgumentException.class, () -> locks.withTtl(Duration.ZERO).acquire("a"));
+    assertThrows(TooLargeException.class, () -> client.elections().campaign("a", "x".repeat(4097)));
+    assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", 0, 0)));
+    assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", lease(), -1)));
+    assertEquals(Status.Code.NOT_FOUND, failure(() -> acquire("a", 12345, 0)));
+  }
+
+  @Test
+  void aLockIsGrantedAndKeptOnlyWithAMajority(@TempDir Path directory) {
+    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
+      nodes.startAll();
+      try (var primary = nodes.client("n1").timeout(Duration.ofSeconds(2)).build()) {
+        var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
+        long lease = primary.leases().grant(LONG).id();
+        nodes.stop("n2");
+        // The first request creates the holder key on the primary, and the second one finds it.
+        var service = LockGrpc.newBlockingStub(channels.to(nodes.address("n1")));
+        var request = AcquireLockRequest.newBuilder().setName("new").setLeaseId(lease).build();
+        var first = inBackground(() -> failure(() -> service.acquire(request)));
+        soon().until(() -> primary.locks().holder("new").isPresent());
+        assertEquals(failure(() -> service.acquire(request)), first.join());
+        assertEquals(LockLoss.Reason.EXPIRED, lost.join().reason());
+      }
+    }
+  }
+
+  private long lease() {
+    return client.leases().grant(LONG).id();
+  }
+
+  private static AcquireLockReply acquire(String name, long lease, int waitMs) {
+    var request = AcquireLockRequest.newBuilder().setName(name).setLeaseId(lease).setWaitMs(waitMs);
+    return LockGrpc.newBlockingStub(channels.to(node.address())).acquire(request.build());
+  }
+
+  private static boolean release(String name, long lease) {
+    var request = ReleaseLockRequest.newBuilder().setName(name).setLeaseId(lease).build();
+    return LockGrpc.newBlockingStub(channels.to(node.address())).release(request).getReleased();
+  }
+
+  private static Status.Code failure(Supplier<?> call) {
+    return assertThrows(StatusRuntimeException.class, call::get).getStatus().getCode();
+  }
+
+  private List<KeyValue> keys(String prefix) {
+    return client.kv().scanPage(ScanOptions.prefix(prefix)).kvs();
+  }
+
+  private List<KeyValue> awaitWaiters(String name, int count) {
+    return soon().until(() -> keys(name + "/.waiters/"), found -> found.size() == count);
+  }
+
+  private static CompletableFuture<LockLoss> loss(DistributedLock lock) {
+    var lost = new CompletableFuture<LockLoss>();
+    lock.onLost(lost::complete);
+    return lost;
+  }
+
+  private static <T> CompletableFuture<T> inBackground(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
+  }
+}
