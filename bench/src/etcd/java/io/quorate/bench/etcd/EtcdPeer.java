@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs a three-node etcd cluster. Each node listens for clients on its base port, and for peers on
@@ -63,6 +64,9 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
   public Optional<String> meaning(BenchmarkCase row) {
     if (row.workload() == Workload.WATCH) {
       return Optional.of("Put and Watch at the leader; one stream per connection of watchers");
+    }
+    if (row.workload() == Workload.LOCK) {
+      return Optional.of("Lock and Unlock at the leader; one connection and lease per contender");
     }
     var description =
         switch (row.work()) {
@@ -175,6 +179,10 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
     return switch (row.workload()) {
       case KEYS -> new StandardLoad(clients(row), row);
       case WATCH -> new WatchLoad(clients(row), new EtcdWatchers(() -> open(leader)), row);
+      case LOCK -> {
+        var channels = Stream.generate(() -> open(leader)).limit(row.callers()).toList();
+        yield new StandardLoad(EtcdLockContender.open(channels), row);
+      }
     };
   }
 

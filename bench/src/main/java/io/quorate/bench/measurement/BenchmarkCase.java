@@ -21,7 +21,9 @@ public enum BenchmarkCase {
   GET_FOLLOWER_256(OperationType.GET_FOLLOWER, 256),
   GET_EVENTUAL_256(OperationType.GET_EVENTUAL, 256),
   /** Puts by 16 callers under a prefix that has 1,000 watchers. */
-  WATCH_1000(Workload.WATCH, OperationType.PUT, 16, false);
+  WATCH_1000(Workload.WATCH, OperationType.PUT, 16, false),
+  /** Acquisitions of one lock by 16 contenders, each on its own connection. */
+  LOCK_16(Workload.LOCK, OperationType.PUT, 16, true);
 
   private final Workload workload;
   private final OperationType work;

@@ -5,5 +5,7 @@ public enum Workload {
   /** Puts or gets of single keys, which every store offers. */
   KEYS,
   /** Puts that are delivered to watchers; see {@link WatchLoad}. */
-  WATCH
+  WATCH,
+  /** Handovers of one lock; see {@link LockContender}. */
+  LOCK
 }

@@ -89,6 +89,11 @@ final class QuoratePeer implements Peer {
     return switch (row.workload()) {
       case KEYS -> new StandardLoad(clients(row), row);
       case WATCH -> new WatchLoad(clients(row), new QuorateWatchers(endpoints()), row);
+      case LOCK -> {
+        var leader = running().leader().address();
+        var leases = running().client().leases();
+        yield new StandardLoad(QuorateLockContender.open(leader, leases, row.callers()), row);
+      }
     };
   }
 

@@ -1,0 +1,62 @@
+package io.quorate.bench.etcd;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.quorate.bench.etcd.api.LeaseGrantRequest;
+import io.quorate.bench.etcd.api.LeaseGrpc;
+import io.quorate.bench.etcd.api.LeaseRevokeRequest;
+import io.quorate.bench.etcd.api.LockGrpc;
+import io.quorate.bench.etcd.api.LockRequest;
+import io.quorate.bench.etcd.api.LockResponse;
+import io.quorate.bench.etcd.api.UnlockRequest;
+import io.quorate.bench.etcd.api.UnlockResponse;
+import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.LockContender;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Contends for a lock through etcd's {@code Lock} service. */
+record EtcdLockContender(ManagedChannel channel, long lease) implements LockContender {
+  /** Creates one contender for each channel. Closing the pool also closes the channels. */
+  static ClientPool open(List<ManagedChannel> channels) {
+    var grant = LeaseGrantRequest.newBuilder().setTtl(LEASE_SECONDS).build();
+    var contenders =
+        channels.stream()
+            .map(each -> new EtcdLockContender(each, leases(each).leaseGrant(grant).getId()))
+            .toList();
+    return new ClientPool(contenders, () -> contenders.forEach(EtcdLockContender::close));
+  }
+
+  private static LeaseGrpc.LeaseBlockingStub leases(ManagedChannel channel) {
+    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public CompletableFuture<?> acquire() {
+    var reply = new ResponseFuture<LockResponse>();
+    var name = ByteString.copyFromUtf8(LOCK);
+    stub().lock(LockRequest.newBuilder().setName(name).setLease(lease).build(), reply);
+    return reply;
+  }
+
+  @Override
+  public CompletableFuture<?> release() {
+    var reply = new ResponseFuture<UnlockResponse>();
+    var key = ByteString.copyFromUtf8(LOCK + "/" + Long.toHexString(lease));
+    stub().unlock(UnlockRequest.newBuilder().setKey(key).build(), reply);
+    return reply;
+  }
+
+  private LockGrpc.LockStub stub() {
+    return LockGrpc.newStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void close() {
+    try {
+      var _ = leases(channel).leaseRevoke(LeaseRevokeRequest.newBuilder().setId(lease).build());
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+}
