@@ -5,6 +5,7 @@ import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
+import io.quorate.command.Filter;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Precondition;
@@ -64,6 +65,7 @@ public final class WorstCaseEntryBench {
             new WorstCaseEntryBench(engine, round < 0 ? new LinkedHashMap<>() : millis, outcomes);
         entries.indexedDocuments();
         entries.largeDocuments();
+        entries.updatesAndIndexBuilds();
         entries.keys();
       } finally {
         StateDirectory.delete(directory);
@@ -122,6 +124,32 @@ public final class WorstCaseEntryBench {
         "delete: 250 comparisons on a document of 250,000 values",
         delete("c", 40, 41, noMatch(250)));
     measure("delete: 900 documents without a filter", delete("c", 0, 900, NONE));
+  }
+
+  private void updatesAndIndexBuilds() {
+    create(Collection.newBuilder().setName("u"));
+    store(put("u", 0, 100, lists(1, 256, i -> Value.newBuilder().setText("%036d".formatted(i)))));
+    var fields = Fields.newBuilder();
+    IntStream.range(0, 80_000)
+        .forEach(i -> fields.addFieldsBuilder().setName(Integer.toString(i, 36)).getValueBuilder());
+    store(put("u", 100, 101, fields.build()));
+    store(put("u", 101, 102, lists(1, 1, _ -> Value.newBuilder().setText("a".repeat(1_000_000)))));
+    engine.flush();
+    measure(
+        "update: a document of 80,000 fields",
+        new DocumentOperation.Update("u", ids(100, 101), NONE, List.of("x"), Precondition.NONE));
+    var filter = Fields.newBuilder();
+    var alternatives = filter.addFieldsBuilder().setName("$or").getValueBuilder().getListBuilder();
+    for (int i = 0; i < Filter.MAX_SUBSTRING_SEARCHES; i++) {
+      var field = alternatives.addValuesBuilder().getObjectBuilder().addFieldsBuilder();
+      var condition = field.setName("f0").getValueBuilder().getObjectBuilder().addFieldsBuilder();
+      condition.setName("$contains").getValueBuilder().setText("a".repeat(1000) + "b");
+    }
+    measure("delete: 16 substring searches in 1 MB", delete("u", 101, 102, filter.build()));
+    measure(
+        "index build: one chunk",
+        new DocumentOperation.AlterCollection("u", List.of("f0"), List.of(), null),
+        new Command.MaintainIndexes(1000));
   }
 
   private void keys() {
