@@ -364,7 +364,7 @@ class DataCommandsTest {
   @Test
   void malformedInputStopsAnImportWithAResumeHint() {
     runOk("collection", "create", "c");
-    var lines = "{\"id\":\"a\"}\n{\"id\":\"b\",\"metadata\":{\"x\":{\"y\":1}}}\n";
+    var lines = "{\"id\":\"a\"}\n{\"id\":\"b\",\"metadata\":[1]}\n";
     var result = cluster.run(lines.getBytes(StandardCharsets.UTF_8), "doc", "import", "c", "-");
     assertEquals(ExitCode.USAGE, result.code(), result::toString);
     assertTrue(result.err().contains("stdin:2:"), result::toString);

@@ -65,7 +65,9 @@ class DocImportCommandTest {
   }
 
   private String all() {
-    return runOk("query", "--vectors", "--limit", "1000").replace('"', '\'');
+    return runOk("query", "--vectors", "--limit", "1000")
+        .replace('"', '\'')
+        .replaceAll(",'revision':'\\d+'", "");
   }
 
   private static String file(String name) throws Exception {
