@@ -149,6 +149,8 @@ final class AccessCases {
             "version: 1",
             "create_index: 1",
             "modify_index: 1",
+            "revision: 1",
+            "create_revision: 1",
             "value: 'v'",
             "exists: true",
             "lease_id: 1")) {
