@@ -5,27 +5,49 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Relays TCP connections to a local port, and counts the bytes that the server sends. */
 final class CountingRelay {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final LongAdder fromServer = new LongAdder();
+  private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
 
   CountingRelay(int serverPort) throws IOException {
     Thread.startVirtualThread(
         () -> {
           try {
             while (true) {
-              var client = listener.accept();
-              var server = new Socket(listener.getInetAddress(), serverPort);
-              Thread.startVirtualThread(() -> copy(client, server, new LongAdder()));
-              Thread.startVirtualThread(() -> copy(server, client, fromServer));
+              relay(listener.accept(), serverPort);
             }
           } catch (IOException e) {
             TestLog.line("the relay has stopped: %s", e);
           }
         });
+  }
+
+  private void relay(Socket client, int serverPort) throws IOException {
+    try {
+      var server = new Socket(listener.getInetAddress(), serverPort);
+      clients.add(client);
+      Thread.startVirtualThread(() -> copy(client, server, new LongAdder()));
+      Thread.startVirtualThread(() -> copy(server, client, fromServer));
+    } catch (IOException e) {
+      client.close(); // The server is down.
+    }
+  }
+
+  /** Closes all current connections, wherever they are in their streams. */
+  void cut() {
+    for (var client = clients.poll(); client != null; client = clients.poll()) {
+      try {
+        client.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
   private static void copy(Socket from, Socket to, LongAdder bytes) {
