@@ -37,10 +37,12 @@ final class WatchHistory {
       Outcome outcome,
       @Nullable Long revision) {
     var details =
-        new OperationDetails(null, null, null, session, null, null, null, null, revision, null, null);
+        new OperationDetails(
+            null, null, null, session, null, null, null, null, revision, null, null);
     long line = operations.size() + 1L;
     operations.add(
-        new Operation("watch", line, f, key, value, value, outcome, line, line, line, line, details));
+        new Operation(
+            "watch", line, f, key, value, value, outcome, line, line, line, line, details));
   }
 
   /** Records the events of one watch, which must have progress events. */

@@ -222,7 +222,8 @@ class WatchIT {
       var put = event.type() == WatchEvent.Type.PUT;
       event
           .kv()
-          .ifPresent(it -> derived.compute(it.keyString(), (_, _) -> put ? it.valueString() : null));
+          .ifPresent(
+              it -> derived.compute(it.keyString(), (_, _) -> put ? it.valueString() : null));
     }
     return derived;
   }
