@@ -24,6 +24,7 @@ import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
+import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ class IdempotencyTest {
 
   @Test
   void aFullQuotaRejectsOnlyNewKeys() {
-    try (RocksStore store = RocksStore.open(directory.resolve("store"), StoreOptions.SMALL)) {
+    try (RocksStore store = new StateDirectory(directory.resolve("s")).open(StoreOptions.SMALL)) {
       var batch = new Batch(store, 1, 1, 0, 0, new RecordHasher());
       var table = new IdempotencyTable(batch, new IdempotencyTable.Quota(10, 60));
       table.record("alice", key("a"), ResultCodec.encode(new Result.Done()));
