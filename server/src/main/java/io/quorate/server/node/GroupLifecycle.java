@@ -119,7 +119,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();
-    http.serve(new KvApi(overHttp, overHttp, overHttp), group.clusterApi());
+    http.serve(new KvApi(overHttp, overHttp, overHttp), group.clusterApi(), group.authApi());
     current = group;
   }
 

@@ -174,8 +174,7 @@ public final class Node implements ServerNode {
               serving,
               serving::metrics,
               serving::status,
-              admin.configurator::configure,
-              admin::promote);
+              admin.handlers());
       this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
       this.archiver =
           new Archiver(

@@ -32,6 +32,7 @@ import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -134,15 +135,16 @@ final class NodeAdmin {
    * {@code api}.
    */
   ClusterService clusterService(Supplier<ClusterApi> api, GrpcErrorMapper errors) {
-    return new ClusterService(
-        api,
-        new ClusterService.NodeHandlers(
-            configurator::configure,
-            this::promote,
-            rollbacks::handle,
-            this::resync,
-            _ -> mirrorPromotion()),
-        errors);
+    return new ClusterService(api, handlers(), errors);
+  }
+
+  NodeHandlers handlers() {
+    return new NodeHandlers(
+        configurator::configure,
+        this::promote,
+        rollbacks::handle,
+        this::resync,
+        _ -> mirrorPromotion());
   }
 
   PromotionReply promote(PromotionRequest request) {

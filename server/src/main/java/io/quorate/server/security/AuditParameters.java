@@ -50,6 +50,21 @@ public final class AuditParameters {
     return at < 0 ? url : "..." + url.substring(at);
   }
 
+  /** Shortens the texts and lists of an HTTP request, and removes secrets from them. */
+  public static JsonNode sanitize(JsonNode request) {
+    if (request.isObject()) {
+      ObjectNode object = JSON.objectNode();
+      request.forEachEntry((name, value) -> object.set(name, sanitize(value)));
+      return object;
+    }
+    if (request.isArray()) {
+      return JSON.arrayNode()
+          .addAll(
+              request.valueStream().limit(MAX_ELEMENTS).map(AuditParameters::sanitize).toList());
+    }
+    return request.isTextual() ? JSON.textNode(AuditLog.sanitize(request.textValue())) : request;
+  }
+
   private static boolean isRecorded(FieldDescriptor field) {
     return field.getType() == FieldDescriptor.Type.BYTES
         ? field.getFullName().equals("quorate.v1.Grant.key_prefix")

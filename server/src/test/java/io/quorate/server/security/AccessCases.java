@@ -79,6 +79,8 @@ final class AccessCases {
     administration();
     http();
     httpKeys();
+    httpDocuments();
+    httpAdministration();
   }
 
   private void keys() {
@@ -255,6 +257,90 @@ final class AccessCases {
     add(null, "DELETE /v1/leases/$LEASE", OK, WRITE_KEYS);
     // A valid watch would never end, so the service rejects this one after authorizing it.
     add(null, "GET /v1/watch?prefix=a/&cursor=x", REJECTED, READ_KEYS);
+  }
+
+  private void httpDocuments() {
+    add(null, "GET /v1/collections", OK);
+    add(null, "PUT /v1/collections/$NEW {}", OK, ADMIN_COLLECTIONS);
+    add(null, "PATCH /v1/collections/$OLD {'add_indexes':['n']}", OK, ADMIN_COLLECTIONS);
+    admin(null, "PUT /v1/collections/$NEW {'dimension':2,'embedder':{'url':'http://e/v1'}}", OK);
+    add(null, "DELETE /v1/collections/$OLD", OK, ADMIN_COLLECTIONS);
+    // Any grant on a collection reveals its definition, so this one has no grants.
+    admin(null, "GET /v1/collections/none", REJECTED);
+    String docs = " /v1/collections/docs";
+    add(null, "GET" + docs + "/documents/d", OK, READ_DOCUMENTS);
+    for (String read :
+        List.of("/get {'ids':['d']}", "/query {}", "/count {}", "/search {'vector':[1,0]}")) {
+      add(null, "POST" + docs + read, OK, READ_DOCUMENTS);
+    }
+    add(null, "PUT" + docs + "/documents/d {}", OK, WRITE_DOCUMENTS);
+    add(null, "POST" + docs + "/documents {'documents':[{'id':'d'}]}", OK, WRITE_DOCUMENTS);
+    add(null, "POST" + docs + "/delete {'ids':['d']}", OK, WRITE_DOCUMENTS);
+    add(null, "DELETE" + docs + "/documents/d", OK, WRITE_DOCUMENTS);
+    Need[] both = {READ_DOCUMENTS, WRITE_DOCUMENTS};
+    add(null, "PUT" + docs + "/documents/d {'if_absent':true}", FAILED, both);
+    add(null, "PATCH" + docs + "/documents/d {'set':{'n':1}}", OK, both);
+    add(null, "POST" + docs + "/update {'ids':['d'],'set':{'n':1}}", OK, both);
+    add(null, "POST" + docs + "/delete {'filter':{'n':2}}", OK, both);
+  }
+
+  private void httpAdministration() {
+    add(null, "GET /v1/auth/whoami", OK);
+    for (String path :
+        List.of(
+            "cluster",
+            "cluster/elections",
+            "replication",
+            "nodes",
+            "nodes/_local",
+            "nodes/n1/ok-to-stop")) {
+      add(null, "GET /v1/" + path, OK, READ_CLUSTER);
+    }
+    for (String request :
+        List.of(
+            "GET /v1/cluster/scrub",
+            "DELETE /v1/nodes/n1/drain",
+            "GET /v1/nodes/_local/resync",
+            "DELETE /v1/nodes/_local/staged-backup",
+            "GET /v1/nodes/_local/rollbacks",
+            "GET /v1/auth",
+            "POST /v1/auth/users {'name':'$NEW'}",
+            "POST /v1/auth/roles {'name':'$NEW'}",
+            "POST /v1/auth/tokens {'user':'admin'}")) {
+      admin(null, request, OK);
+    }
+    String grants = " {'grants':[{'permission':'read','cluster':true}]}";
+    for (String request :
+        List.of(
+            "PUT /v1/cluster/leader {'node':'n9'}",
+            "POST /v1/cluster/recover {'dry_run':true}",
+            "POST /v1/cluster/restore {'term':1,'index':1}",
+            "POST /v1/cluster/scrub {'node':'n9'}",
+            "POST /v1/replication/promote {'node':'n9','dry_run':true}",
+            "PUT /v1/replication/mode {'mode':''}",
+            "PUT /v1/replication/auto-failover {'enabled':true,'dry_run':true}",
+            "POST /v1/nodes {'address':'x','role':'none'}",
+            "DELETE /v1/nodes/n9",
+            "POST /v1/nodes/n9/promote",
+            "POST /v1/nodes/n9/demote",
+            "PUT /v1/nodes/n9/drain",
+            "POST /v1/nodes/n9/resync",
+            "PUT /v1/nodes/n9/staged-backup {'repository':'r','backup':'b','term':1,'index':1}",
+            "GET /v1/nodes/_local/rollbacks/none",
+            "PUT /v1/nodes/_local/replication-settings {'role':'none'}",
+            "POST /v1/mirrors/_local/promote {'dry_run':true}",
+            "PATCH /v1/auth {'enabled':false}",
+            "DELETE /v1/auth/users/none",
+            "PUT /v1/auth/users/none/roles/admin",
+            "DELETE /v1/auth/users/none/roles/admin",
+            "PUT /v1/auth/users/none/limits {}",
+            "DELETE /v1/auth/roles/none",
+            "POST /v1/auth/roles/none/add-grants" + grants,
+            "POST /v1/auth/roles/none/remove-grants" + grants,
+            "DELETE /v1/auth/tokens/0000000000000000")) {
+      admin(null, request, REJECTED);
+    }
+    admin(null, "POST /v1/cluster/step-down", OK);
   }
 
   private void documents(String route, String fields, String result, Need... needs) {

@@ -217,7 +217,8 @@ class AccessControlTest {
         if (!result.code().matches(test.result())) {
           failures.add(test + ": " + result.text());
         }
-        if (ClusterGrpc.getStepDownMethod().equals(test.method())) {
+        if (ClusterGrpc.getStepDownMethod().equals(test.method())
+            || test.request().endsWith("/step-down")) {
           cluster.awaitWritable();
           break;
         }
@@ -363,6 +364,32 @@ class AccessControlTest {
           "PERMISSION_DENIED",
           client.call(KvGrpc.getReadMethod(), "scan { start: 'a/'" + page).code());
     }
+  }
+
+  @Test
+  void httpAdministrationIsAuditedWithoutSecrets() throws Exception {
+    String created = admin().send("POST /v1/auth/tokens {'user':'admin'}").body();
+    String secret = new ObjectMapper().readTree(created).get("secret").asText();
+    String fields = "{'repository':'s3://u:password@b','backup':'b','term':1,'index':1}";
+    assertEquals("NOT_FOUND", admin().request("PUT /v1/nodes/n9/staged-backup " + fields).code());
+    Member member = admin().member();
+    awaitAudit(member, "action=POST /v1/auth/tokens", "user=admin", "result=OK");
+    awaitAudit(member, "action=PUT /v1/nodes/{node}/staged-backup", "result=NOT_FOUND");
+    String log = member.audit().toString();
+    assertFalse(log.contains(secret) || log.contains("password@"));
+  }
+
+  @Test
+  void idempotencyKeysBelongToTheirUserThroughForwarding() {
+    String write = "idempotency_key { key: 'shared' } operation { put { key: 'a/once' } }";
+    BearerToken first = user(Set.of(Need.WRITE_KEYS));
+    BearerToken second = user(Set.of(Need.READ_KEYS, Need.WRITE_KEYS));
+    List<Boolean> duplicates =
+        Stream.of(follower().with(first), follower().with(second), leader().with(first))
+            .map(client -> client.call(KvGrpc.getWriteMethod(), write).first(WriteReply.class))
+            .map(WriteReply::getDuplicate)
+            .toList();
+    assertEquals(List.of(false, false, true), duplicates);
   }
 
   @Test

@@ -7,7 +7,7 @@ import io.quorate.server.security.TransportSecurity;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
+
 
 /**
  * Provides the rows of the endpoint table in docs/reference/http.md. This class is in the server's
@@ -27,7 +27,7 @@ public final class RouteTable {
                 RouteTable.class.getClassLoader(),
                 new Class<?>[] {NodeHealth.class},
                 (_, _, _) -> null);
-    try (var server = new HttpServer(config, null, null, health, null, null, null, null)) {
+    try (var server = new HttpServer(config, null, null, health, null, null, null)) {
       return server.routes().stream()
           .filter(route -> route.kind() != Route.Kind.UNVERSIONED)
           .map(RouteTable::row)
@@ -39,7 +39,7 @@ public final class RouteTable {
     String summary = route.summary();
     return List.of(
         "`" + route.method() + " " + route.path() + "`",
-        summary.substring(0, 1).toUpperCase(Locale.ROOT) + summary.substring(1) + ".",
+        "`" + route.operationId() + "` " + summary + ".",
         fields(route, Route.Location.QUERY),
         fields(route, Route.Location.BODY));
   }

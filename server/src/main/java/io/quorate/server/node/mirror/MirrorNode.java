@@ -55,6 +55,7 @@ import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,16 +168,14 @@ public final class MirrorNode implements ServerNode {
           resources
               .add(new LogShippingService(this::shipper, checkpoints, errors))
               .verifiedBy(new PeerVerifier(security, List::of, authorizer::deniedPeer)));
-      grpc.add(
-          new ClusterService(
-              () -> admin,
-              new ClusterService.NodeHandlers(
-                  admin.refusing(),
-                  admin.refusing(),
-                  rollbacks::handle,
-                  admin.refusing(),
-                  promoter::promote),
-              errors));
+      var handlers =
+          new NodeHandlers(
+              admin.refusing(),
+              admin.refusing(),
+              rollbacks::handle,
+              admin.refusing(),
+              promoter::promote);
+      grpc.add(new ClusterService(() -> admin, handlers, errors));
       this.http =
           new HttpServer(
               HttpConfig.of(config, security, authorizer),
@@ -185,8 +184,7 @@ public final class MirrorNode implements ServerNode {
               reporter,
               () -> metrics.scrape() + NodeComponents.tlsMetrics(config.cluster(), name, security),
               this::status,
-              admin.refusing(),
-              admin.refusing());
+              handlers);
     } catch (IOException | RuntimeException e) {
       // Release the data directory, so that an embedding application can try again.
       resources.close();
@@ -333,7 +331,7 @@ public final class MirrorNode implements ServerNode {
     var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(admin, authorizer, errors));
-    http.serve(new KvApi(overHttp, overHttp, overHttp), admin);
+    http.serve(new KvApi(overHttp, overHttp, overHttp), admin, admin);
     resources.add(
         () -> {
           watches.close();

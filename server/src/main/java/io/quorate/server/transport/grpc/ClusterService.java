@@ -32,11 +32,10 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -47,26 +46,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Supplier<ClusterApi> clusterApi;
   private final NodeHandlers node;
   private final UnaryReplies replies;
-
-  /**
-   * Handlers for the administrative requests that this node serves itself, even while its Raft
-   * group is not running.
-   *
-   * @param configurator the handler that saves replication settings given as JSON; throws
-   *     ConfigException if they are invalid
-   * @param promotions the handler for requests to promote a replica or change the replication mode;
-   *     may block
-   * @param rollbacks the handler for requests about writes that were rolled back after a failover;
-   *     may block
-   * @param resyncs the handler for requests to resynchronize this node's data; may block briefly
-   * @param mirrorPromotions the handler for requests to promote a mirror; may block
-   */
-  public record NodeHandlers(
-      Function<String, ReplicationSettingsStore.Reply> configurator,
-      Function<PromotionRequest, PromotionReply> promotions,
-      Function<RollbackRequest, RollbackReply> rollbacks,
-      Function<ResyncRequest, ResyncReply> resyncs,
-      Function<PromoteMirrorRequest, PromoteMirrorReply> mirrorPromotions) {}
 
   /**
    * Creates the service.

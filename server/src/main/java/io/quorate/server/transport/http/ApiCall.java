@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.proto.v1.IdempotencyKey;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -10,6 +11,7 @@ import io.quorate.server.api.RequestContext;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ final class ApiCall {
   private final KvRequestExecutor requests;
   private final Request request;
   private final CallOptions options;
+  private final @Nullable IdempotencyKey idempotencyKey;
   private final RequestContext context;
   private final Map<String, String> responseHeaders;
   private volatile int status;
@@ -35,12 +38,14 @@ final class ApiCall {
       KvRequestExecutor requests,
       Request request,
       CallOptions options,
+      @Nullable IdempotencyKey idempotencyKey,
       RequestContext context,
       int status,
       Map<String, String> responseHeaders) {
     this.requests = requests;
     this.request = request;
     this.options = options;
+    this.idempotencyKey = idempotencyKey;
     this.context = context;
     this.status = status;
     this.responseHeaders = responseHeaders;
@@ -69,8 +74,9 @@ final class ApiCall {
   }
 
   /**
-   * Writes with the request's {@code concern}. Every write under {@code /v1} passes through this
-   * method. The reply is never tentative, because a tentative write has no revision yet.
+   * Writes with the request's {@code concern} and idempotency key. Every write under {@code /v1}
+   * passes through this method. The reply is never tentative, because a tentative write has no
+   * revision yet.
    *
    * @return a future that fails with a RequestException if the operation is rejected
    */
@@ -80,7 +86,26 @@ final class ApiCall {
     if (options.concern() != null) {
       write.setConcern(options.concern());
     }
-    return requests.send(write.build(), context).thenApply(KvRequestExecutor::requireAccepted);
+    if (idempotencyKey != null) {
+      write.setIdempotencyKey(idempotencyKey);
+    }
+    return requests
+        .send(write.build(), context)
+        .thenApply(
+            reply -> {
+              if (reply.getDuplicate()) {
+                setResponseHeader(IdempotencyHeader.REPLAYED, "true");
+              }
+              return KvRequestExecutor.requireAccepted(reply);
+            });
+  }
+
+  /** Returns the URL of this request on the node with the given HTTP address. */
+  String urlAt(String address) {
+    boolean tls =
+        request.getConnectionMetaData().getConnection().getEndPoint()
+            instanceof SslConnection.SslEndPoint;
+    return (tls ? "https://" : "http://") + address + request.getHttpURI().getPathQuery();
   }
 
   @Nullable String requestHeader(String name) {

@@ -1,81 +1,57 @@
 package io.quorate.server.transport.http;
 
+import static io.quorate.server.transport.http.DocumentFields.FILTER;
+import static io.quorate.server.transport.http.DocumentFields.VECTORS;
+import static io.quorate.server.transport.http.DocumentFields.VECTOR_OMITTED;
+import static io.quorate.server.transport.http.DocumentFields.fields;
+import static io.quorate.server.transport.http.JsonFields.isTrue;
+import static io.quorate.server.transport.http.JsonFields.orEmpty;
+
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.protobuf.ByteString;
 import io.quorate.document.TextFields;
 import io.quorate.proto.v1.Collection;
-import io.quorate.proto.v1.CreateCollection;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteDocumentsResult;
-import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DropCollection;
-import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Fragment;
 import io.quorate.proto.v1.GetDocuments;
-import io.quorate.proto.v1.Highlight;
+import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.PutDocuments;
-import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.SearchDocuments;
-import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.AsyncCalls;
-import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Defines the HTTP endpoints for collections and documents. */
-final class DocumentRoutes {
-  private static final String FILTER =
-      "a filter on metadata, for example {\"lang\": \"en\", \"year\": {\"$gte\": 2020}}; default:"
-          + " all documents";
-  private static final String VECTORS = "whether to include the documents' vectors; default: false";
-  private static final String VECTOR_OMITTED =
-      "true if the document has a vector that was not requested; such a document cannot be written"
-          + " back as is";
-
-  private final KvRequestExecutor requests;
-  private final ReadBeforeWriteOperations writes;
-
-  DocumentRoutes(KvRequestExecutor requests) {
-    this.requests = requests;
-    this.writes = new ReadBeforeWriteOperations(requests);
-  }
-
-  enum Similarity {
-    COSINE,
-    DOT,
-    EUCLIDEAN
-  }
-
+/**
+ * Defines the unversioned HTTP endpoints for collections and documents. They build their requests
+ * with the code of the {@code /v1} endpoints.
+ */
+record DocumentRoutes(KvRequestExecutor requests) {
   record CreateRequest(
       String name,
-      @JsonPropertyDescription(
-              "the number of dimensions of the documents' vectors; omit for a collection without"
-                  + " vectors")
-          @Nullable Integer dimension,
-      @JsonPropertyDescription("the similarity metric for vectors; default: cosine")
-          @Nullable Similarity metric,
-      @JsonPropertyDescription("the metadata fields to index for faster filtering")
-          @Nullable List<String> indexes,
+      @Nullable Integer dimension,
+      CollectionRoutes.@Nullable Metric metric,
+      @Nullable List<String> indexes,
       @JsonPropertyDescription("the metadata fields to index for full-text search")
           @Nullable List<String> texts) {}
 
   record CollectionReply(
       String name,
       long dimension,
-      Similarity metric,
+      CollectionRoutes.Metric metric,
       List<String> indexes,
       List<String> texts,
       @JsonPropertyDescription(
@@ -86,7 +62,7 @@ final class DocumentRoutes {
       return new CollectionReply(
           collection.getName(),
           collection.getDimension(),
-          Similarity.valueOf(collection.getMetric().name()),
+          CollectionRoutes.Metric.valueOf(collection.getMetric().name()),
           List.copyOf(collection.getIndexesList()),
           List.copyOf(collection.getTextFieldsList()),
           TextFields.analyzerOf(collection),
@@ -109,7 +85,7 @@ final class DocumentRoutes {
 
   record DropReply(boolean dropped, String name, long documents) {}
 
-  record DocumentFields(
+  record InputDocument(
       String id,
       @Nullable ObjectNode metadata,
       @JsonPropertyDescription(
@@ -134,7 +110,7 @@ final class DocumentRoutes {
 
   record PutRequest(
       String collection,
-      List<DocumentFields> documents,
+      List<InputDocument> documents,
       @JsonPropertyDescription("if true, the request fails if any of the documents already exists")
           @Nullable Boolean onlyNew,
       @JsonPropertyDescription(KvRequestExecutor.CONCERN) @Nullable String concern) {}
@@ -158,9 +134,9 @@ final class DocumentRoutes {
     static DocumentReply of(Document document) {
       return new DocumentReply(
           document.getId(),
-          DocumentJson.of(document.getMetadata()),
-          document.getVectorCount() == 0 ? null : List.copyOf(document.getVectorList()),
-          document.getVectorOmitted() ? true : null,
+          DocumentFields.metadataOf(document),
+          DocumentFields.vectorOf(document),
+          DocumentFields.vectorOmittedOf(document),
           document.getVersion());
     }
   }
@@ -179,50 +155,63 @@ final class DocumentRoutes {
   record QueryRequest(
       String collection,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
-      @JsonPropertyDescription("the metadata field to sort by; default: the document ID")
-          @Nullable String orderBy,
+      @JsonPropertyDescription(DocumentReadRoutes.ORDER_BY) @Nullable String orderBy,
       @Nullable Boolean descending,
-      @JsonPropertyDescription("the maximum number of documents to return, 1 to 1000; default: 100")
-          @Nullable Integer limit,
-      @JsonPropertyDescription("the page token; pass \"next_page\" from the previous response")
-          @Nullable String page,
+      @JsonPropertyDescription(DocumentReadRoutes.QUERY_LIMIT) @Nullable Integer limit,
+      @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
-          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {
+    ReadRequest.Builder toRead() {
+      return new DocumentReadRoutes.Query(
+              collection, filter, orderBy, descending, limit, page, vectors, null)
+          .toRead();
+    }
+  }
 
   record QueryReply(
       List<DocumentReply> documents,
-      @JsonPropertyDescription("the token for the next page; absent on the last page")
-          @Nullable String nextPage,
-      @JsonPropertyDescription("the name of the node that served the read") String node) {}
+      @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
+      @JsonPropertyDescription("the name of the node that served the read") String node) {
+    static QueryReply of(ReadReply reply) {
+      return new QueryReply(
+          reply.getDocuments().getDocumentsList().stream().map(DocumentReply::of).toList(),
+          DocumentFields.nextPage(reply.getDocuments()),
+          reply.getHeader().getNode());
+    }
+  }
 
   record SearchRequest(
       String collection,
-      @JsonPropertyDescription("the query vector for nearest-neighbor search")
-          @Nullable List<Double> vector,
-      @JsonPropertyDescription(
-              "the full-text query, with phrases in quotes; if a vector is also given, the two"
-                  + " rankings are combined")
-          @Nullable String text,
-      @JsonPropertyDescription(
-              "the text fields to search; default: all text fields of the collection")
-          @Nullable List<String> textFields,
-      @JsonPropertyDescription("if true, a document must contain every term of the query")
-          @Nullable Boolean allWords,
-      @JsonPropertyDescription(
-              "the weight of the text ranking relative to the vector ranking; default: 1")
-          @Nullable Double textWeight,
-      @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
-          @Nullable Integer k,
+      @Nullable List<Double> vector,
+      @JsonPropertyDescription(DocumentReadRoutes.TEXT) @Nullable String text,
+      @JsonPropertyDescription(DocumentReadRoutes.TEXT_FIELDS) @Nullable List<String> textFields,
+      @JsonPropertyDescription(DocumentReadRoutes.ALL_TERMS) @Nullable Boolean allWords,
+      @JsonPropertyDescription(DocumentReadRoutes.TEXT_WEIGHT) @Nullable Double textWeight,
+      @JsonPropertyDescription(DocumentReadRoutes.SEARCH_LIMIT) @Nullable Integer k,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
-      @JsonPropertyDescription("if true, hits contain no metadata, vector or excerpts")
-          @Nullable Boolean idsOnly,
-      @JsonPropertyDescription(
-              "if true, the search compares all vectors instead of using an approximate index")
-          @Nullable Boolean exact,
+      @JsonPropertyDescription(DocumentReadRoutes.IDS_ONLY) @Nullable Boolean idsOnly,
+      @JsonPropertyDescription(DocumentReadRoutes.EXACT) @Nullable Boolean exact,
       @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
-          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
+          KvRequestExecutor.@Nullable ReadConsistency consistency) {
+    ReadRequest.Builder toRead() {
+      return new DocumentReadRoutes.Search(
+              collection,
+              vector,
+              null,
+              text,
+              textFields,
+              allWords,
+              textWeight,
+              k,
+              filter,
+              vectors,
+              idsOnly,
+              exact)
+          .toRead();
+    }
+  }
 
   record HitReply(
       String id,
@@ -232,21 +221,23 @@ final class DocumentRoutes {
       @Nullable List<Float> vector,
       @JsonPropertyDescription(VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
       @JsonPropertyDescription("excerpts that contain the query terms, at most one per field")
-          List<ExcerptReply> excerpts) {}
-
-  record ExcerptReply(String field, List<PieceReply> pieces) {
-    static ExcerptReply of(Highlight excerpt) {
-      return new ExcerptReply(
-          excerpt.getField(),
-          excerpt.getFragmentsList().stream()
-              .map(piece -> new PieceReply(piece.getText(), piece.getMatch()))
+          List<ExcerptReply> excerpts) {
+    static HitReply of(Hit hit) {
+      DocumentReply document = DocumentReply.of(hit.getDocument());
+      return new HitReply(
+          document.id,
+          hit.getScore(),
+          hit.getDistance(),
+          document.metadata,
+          document.vector,
+          document.vectorOmitted,
+          hit.getHighlightsList().stream()
+              .map(passage -> new ExcerptReply(passage.getField(), passage.getFragmentsList()))
               .toList());
     }
   }
 
-  record PieceReply(
-      String text,
-      @JsonPropertyDescription("whether this piece of text matches a query term") boolean match) {}
+  record ExcerptReply(String field, List<Fragment> pieces) {}
 
   record SearchReply(
       @JsonPropertyDescription("the hits, best match first") List<HitReply> hits,
@@ -328,26 +319,16 @@ final class DocumentRoutes {
   }
 
   private CompletableFuture<CollectionReply> create(CreateRequest request, RequestContext context) {
-    var collection =
-        Collection.newBuilder()
-            .setName(request.name)
-            .setDimension(request.dimension == null ? 0 : request.dimension)
-            .addAllIndexes(request.indexes == null ? List.of() : request.indexes)
-            .addAllTextFields(request.texts == null ? List.of() : request.texts);
-    if (request.metric != null) {
-      collection.setMetric(DistanceMetric.valueOf(request.metric.name()));
-    }
+    var definition =
+        new CollectionRoutes.Definition(
+            request.name, request.dimension, request.metric, request.indexes, request.texts, null);
     return requests
-        .write(
-            Operation.newBuilder()
-                .setCreateCollection(CreateCollection.newBuilder().setCollection(collection)),
-            null,
-            context)
+        .write(definition.toOperation(), null, context)
         .thenApply(reply -> CollectionReply.of(reply.getResult().getCollection().getCollection()));
   }
 
   private CompletableFuture<ListReply> list(ListRequest request, RequestContext context) {
-    var list = ListCollections.newBuilder().setFrom(request.from == null ? "" : request.from);
+    var list = ListCollections.newBuilder().setFrom(orEmpty(request.from));
     return requests
         .read(ReadRequest.newBuilder().setListCollections(list), request.consistency, context)
         .thenApply(
@@ -356,9 +337,7 @@ final class DocumentRoutes {
                     reply.getCollections().getCollectionsList().stream()
                         .map(CollectionReply::of)
                         .toList(),
-                    reply.getCollections().getNext().isEmpty()
-                        ? null
-                        : reply.getCollections().getNext()));
+                    JsonFields.emptyToNull(reply.getCollections().getNext())));
   }
 
   private CompletableFuture<DropReply> drop(NameRequest request, RequestContext context) {
@@ -375,11 +354,11 @@ final class DocumentRoutes {
   private CompletableFuture<PutReply> put(PutRequest request, RequestContext context) {
     var put = PutDocuments.newBuilder().setCollection(request.collection);
     request.documents.forEach(document -> put.addDocuments(document(document)));
-    boolean onlyNew = Boolean.TRUE.equals(request.onlyNew);
+    boolean onlyNew = isTrue(request.onlyNew);
     if (onlyNew) {
       put.setPrecondition(Precondition.newBuilder().setAbsent(true));
     }
-    for (DocumentFields document : request.documents) {
+    for (InputDocument document : request.documents) {
       if (document.version != null) {
         put.setPrecondition(hasVersion(document.version, request));
       }
@@ -387,10 +366,13 @@ final class DocumentRoutes {
     List<String> vectorUnspecified =
         request.documents.stream()
             .filter(document -> document.vector == null && !onlyNew)
-            .map(DocumentFields::id)
+            .map(InputDocument::id)
             .toList();
-    return writes
-        .put(put.build(), vectorUnspecified, request.concern, context)
+    return checkVectorsKept(request.collection, vectorUnspecified, context)
+        .thenCompose(
+            _ ->
+                requests.write(
+                    Operation.newBuilder().setPutDocuments(put), request.concern, context))
         .thenApply(
             reply ->
                 new PutReply(
@@ -409,7 +391,7 @@ final class DocumentRoutes {
           "\"version\" requires a put of one document; send one request per document, or remove"
               + " \"version\" to overwrite the documents unconditionally");
     }
-    if (Boolean.TRUE.equals(request.onlyNew)) {
+    if (isTrue(request.onlyNew)) {
       throw HttpException.invalid("\"version\" and \"only_new\" are mutually exclusive");
     }
     if (version < 1) {
@@ -418,71 +400,66 @@ final class DocumentRoutes {
     return Precondition.newBuilder().setVersion(version).build();
   }
 
+  /**
+   * Fails if one of the documents has a stored vector. The check keeps a client that omits the
+   * "vector" field from erasing vectors by mistake. It is not atomic with the write.
+   */
+  private CompletableFuture<?> checkVectorsKept(
+      String collection, List<String> ids, RequestContext context) {
+    if (ids.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    var get = GetDocuments.newBuilder().setCollection(collection).addAllIds(ids).setIdsOnly(true);
+    return requests
+        .read(
+            ReadRequest.newBuilder().setGetDocuments(get),
+            KvRequestExecutor.ReadConsistency.LINEARIZABLE,
+            context)
+        .thenAccept(
+            reply -> {
+              for (Document document : reply.getDocuments().getDocumentsList()) {
+                if (document.getVectorOmitted()) {
+                  throw RequestException.invalid(
+                      "document \"%s\" has a vector that this put would erase; use /documents/update to change only metadata, or send \"vector\" ([] removes it)"
+                          .formatted(document.getId()));
+                }
+              }
+            });
+  }
+
   private CompletableFuture<UpdateReply> update(UpdateRequest request, RequestContext context) {
     var update =
-        UpdateDocuments.newBuilder()
-            .setCollection(request.collection)
-            .addIds(request.id)
-            .setSet(fields(request.metadata))
-            .addAllUnset(request.remove == null ? List.of() : request.remove);
+        new DocumentWriteRoutes.UpdateMany(
+            request.collection, List.of(request.id), request.metadata, request.remove);
     return requests
-        .write(Operation.newBuilder().setUpdateDocuments(update), request.concern, context)
+        .write(
+            DocumentWriteRoutes.updateOperation(update, Precondition.getDefaultInstance()),
+            request.concern,
+            context)
         .thenApply(
             reply ->
                 new UpdateReply(
                     true,
-                    reply.getResult().getUpdateDocuments().getVersionsList().stream()
-                        .findFirst()
-                        .orElse(0L),
-                    List.copyOf(reply.getAcknowledgedByList())));
+                    reply.getResult().getUpdateDocuments().getVersions(0),
+                    reply.getAcknowledgedByList()));
   }
 
-  private static Document document(@Nullable DocumentFields fields) {
-    if (fields == null || fields.id == null) {
-      throw HttpException.invalid("every element of \"documents\" requires an \"id\"");
-    }
+  private static Document document(InputDocument fields) {
     return Document.newBuilder()
         .setId(fields.id)
         .setMetadata(fields(fields.metadata))
-        .addAllVector(vector(fields.vector))
-        .setVectorOmitted(fields.vector == null && Boolean.TRUE.equals(fields.vectorOmitted))
+        .addAllVector(DocumentFields.vector(fields.vector))
+        .setVectorOmitted(fields.vector == null && isTrue(fields.vectorOmitted))
         .build();
   }
 
-  static Fields fields(@Nullable ObjectNode json) {
-    return json == null ? Fields.getDefaultInstance() : DocumentJson.fields(json);
-  }
-
-  private static List<Float> vector(@Nullable List<Double> numbers) {
-    if (numbers == null) {
-      return List.of();
-    }
-    if (numbers.contains(null)) {
-      throw HttpException.invalid("\"vector\" must be a list of numbers");
-    }
-    return numbers.stream().map(Double::floatValue).toList();
-  }
-
   private CompletableFuture<DocumentReply> get(GetRequest request, RequestContext context) {
-    var get =
-        GetDocuments.newBuilder()
-            .setCollection(request.collection)
-            .addIds(request.id)
-            .setVectors(!Boolean.FALSE.equals(request.vectors));
+    var get = new DocumentReadRoutes.GetOne(request.collection, request.id, request.vectors);
     return requests
-        .read(ReadRequest.newBuilder().setGetDocuments(get), request.consistency, context)
+        .read(get.toRead(), request.consistency, context)
         .thenApply(
             reply ->
-                reply.getDocuments().getDocumentsList().stream()
-                    .findFirst()
-                    .map(DocumentReply::of)
-                    .orElseThrow(
-                        () ->
-                            RequestException.notFound(
-                                "document "
-                                    + request.id
-                                    + " does not exist in collection "
-                                    + request.collection)));
+                DocumentReply.of(DocumentFields.single(reply, request.collection, request.id)));
   }
 
   private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext context) {
@@ -550,79 +527,16 @@ final class DocumentRoutes {
   }
 
   private CompletableFuture<QueryReply> query(QueryRequest request, RequestContext context) {
-    var query =
-        QueryDocuments.newBuilder()
-            .setCollection(request.collection)
-            .setFilter(fields(request.filter))
-            .setOrderBy(request.orderBy == null ? "" : request.orderBy)
-            .setDescending(Boolean.TRUE.equals(request.descending))
-            .setLimit(request.limit == null ? 0 : request.limit)
-            .setPage(page(request.page))
-            .setVectors(Boolean.TRUE.equals(request.vectors));
-    return requests
-        .read(ReadRequest.newBuilder().setQueryDocuments(query), request.consistency, context)
-        .thenApply(
-            reply -> {
-              ByteString next = reply.getDocuments().getNextPage();
-              return new QueryReply(
-                  reply.getDocuments().getDocumentsList().stream().map(DocumentReply::of).toList(),
-                  next.isEmpty()
-                      ? null
-                      : Base64.getUrlEncoder().withoutPadding().encodeToString(next.toByteArray()),
-                  reply.getHeader().getNode());
-            });
-  }
-
-  private static ByteString page(@Nullable String text) {
-    try {
-      return text == null
-          ? ByteString.EMPTY
-          : ByteString.copyFrom(Base64.getUrlDecoder().decode(text));
-    } catch (IllegalArgumentException e) {
-      throw HttpException.invalid("\"page\" must be the next_page value of a previous response");
-    }
+    return requests.read(request.toRead(), request.consistency, context).thenApply(QueryReply::of);
   }
 
   private CompletableFuture<SearchReply> search(SearchRequest request, RequestContext context) {
-    if (request.textWeight != null && !(request.textWeight > 0)) {
-      throw HttpException.invalid("\"text_weight\" must be greater than 0");
-    }
-    boolean idsOnly = Boolean.TRUE.equals(request.idsOnly);
-    if (idsOnly && Boolean.TRUE.equals(request.vectors)) {
-      throw HttpException.invalid("\"ids_only\" and \"vectors\" are mutually exclusive");
-    }
-    var search =
-        SearchDocuments.newBuilder()
-            .setCollection(request.collection)
-            .addAllVector(vector(request.vector))
-            .setK(request.k == null ? 10 : request.k)
-            .setFilter(fields(request.filter))
-            .setVectors(Boolean.TRUE.equals(request.vectors))
-            .setIdsOnly(idsOnly)
-            .setExact(Boolean.TRUE.equals(request.exact))
-            .setText(request.text == null ? "" : request.text)
-            .addAllTextFields(request.textFields == null ? List.of() : request.textFields)
-            .setMatchAllTerms(Boolean.TRUE.equals(request.allWords))
-            .setTextWeight(request.textWeight == null ? 1 : request.textWeight);
     return requests
-        .read(ReadRequest.newBuilder().setSearchDocuments(search), request.consistency, context)
+        .read(request.toRead(), request.consistency, context)
         .thenApply(
             reply ->
                 new SearchReply(
-                    reply.getSearch().getHitsList().stream()
-                        .map(
-                            hit -> {
-                              DocumentReply document = DocumentReply.of(hit.getDocument());
-                              return new HitReply(
-                                  document.id,
-                                  hit.getScore(),
-                                  hit.getDistance(),
-                                  idsOnly ? null : document.metadata,
-                                  document.vector,
-                                  document.vectorOmitted,
-                                  hit.getHighlightsList().stream().map(ExcerptReply::of).toList());
-                            })
-                        .toList(),
+                    reply.getSearch().getHitsList().stream().map(HitReply::of).toList(),
                     reply.getSearch().getExact(),
                     reply.getHeader().getNode()));
   }

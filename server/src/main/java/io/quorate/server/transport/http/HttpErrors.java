@@ -1,9 +1,12 @@
 package io.quorate.server.transport.http;
 
+import static io.quorate.server.transport.http.JsonFields.emptyToNull;
+
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +80,12 @@ final class HttpErrors {
         condition ? error.getCurrentVersion() : null);
   }
 
+  /** Returns whether a future has failed with the given error code. */
+  static boolean hasCode(Throwable failure, ErrorCode code) {
+    return ExceptionCauses.of(failure) instanceof RequestException rejected
+        && rejected.error().getCode() == code;
+  }
+
   private static Map<String, String> headers(Error error) {
     if (error.getCode() == ErrorCode.UNAUTHENTICATED) {
       return Map.of("WWW-Authenticate", "Bearer realm=\"quorate\"");
@@ -84,10 +93,6 @@ final class HttpErrors {
     return error.getRetryAfterMs() == 0
         ? Map.of()
         : Map.of("Retry-After", Integer.toString((error.getRetryAfterMs() + 999) / 1000));
-  }
-
-  private static @Nullable String emptyToNull(String text) {
-    return text.isEmpty() ? null : text;
   }
 
   private static int status(Error error) {

@@ -10,6 +10,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.AuditParameters;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.AsyncCalls;
@@ -151,7 +152,13 @@ final class HttpRequestExchange {
     var context = new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory);
     var call =
         new ApiCall(
-            requests, request, options, context, route.statuses().getFirst(), responseHeaders);
+            requests,
+            request,
+            options,
+            IdempotencyHeader.parse(route, request, body),
+            context,
+            route.statuses().getFirst(),
+            responseHeaders);
     return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));
   }
 
@@ -166,7 +173,7 @@ final class HttpRequestExchange {
           .adminAction(
               caller,
               AccessControl.action(route),
-              Json.toTree(fields),
+              AuditParameters.sanitize(Json.toTree(fields)),
               result.exceptionally(
                   failure -> {
                     throw ExceptionCauses.of(failure) instanceof HttpException rejected

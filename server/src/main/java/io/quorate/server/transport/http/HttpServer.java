@@ -3,17 +3,16 @@ package io.quorate.server.transport.http;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromotionReply;
-import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,9 +44,6 @@ public final class HttpServer implements AutoCloseable {
    *     running
    * @param metrics the supplier of the metrics in the Prometheus text format
    * @param status the supplier of this node's status
-   * @param configurator the handler for the JSON body of /replication/configure; throws
-   *     ConfigException if the settings are invalid
-   * @param promotions the handler for promotions and mode changes; may block
    */
   public HttpServer(
       HttpConfig config,
@@ -56,8 +52,7 @@ public final class HttpServer implements AutoCloseable {
       NodeHealth health,
       Supplier<String> metrics,
       Supplier<NodeStatus> status,
-      Function<String, ReplicationSettingsStore.Reply> configurator,
-      Function<PromotionRequest, PromotionReply> promotions) {
+      NodeHandlers handlers) {
     this.config = config;
     this.group = new KvAndClusterApiHolder(unavailableReason);
     routes.addAll(
@@ -108,8 +103,15 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(watches.all());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
-    routes.addAll(
-        new ReplicationRoutes(config, group::cluster, status, configurator, promotions).all());
+    routes.addAll(CollectionRoutes.all());
+    routes.addAll(DocumentWriteRoutes.all());
+    routes.addAll(DocumentReadRoutes.all());
+    AdminCalls admin = new AdminCalls(group::cluster, handlers, status);
+    routes.addAll(new ClusterRoutes(admin).all());
+    routes.addAll(new MemberRoutes(admin).all());
+    routes.addAll(new NodeRoutes(admin).all());
+    routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
+    routes.addAll(new ReplicationRoutes(config, admin).all());
     routes.add(
         new Route<>(
             Rule.CLUSTER_ADMIN,
@@ -194,8 +196,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** Enables the key-value and cluster endpoints. Called once the node's Raft group is running. */
-  public void serve(KvApi keys, ClusterApi cluster) {
-    group.set(keys, cluster);
+  public void serve(KvApi keys, ClusterApi cluster, AuthApi auth) {
+    group.set(keys, cluster, auth);
   }
 
   /**

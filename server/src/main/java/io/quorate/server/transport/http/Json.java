@@ -19,8 +19,10 @@ import com.fasterxml.jackson.databind.cfg.EnumFeature;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import com.google.protobuf.Message;
 import io.quorate.server.api.RequestException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class Json {
   private static final JsonMapper BODIES =
       JsonMapper.builder()
+          .addModule(new SimpleModule().addSerializer(Message.class, new ProtoJson.Serializer()))
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .defaultPropertyInclusion(
               JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))

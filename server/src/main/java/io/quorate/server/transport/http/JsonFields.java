@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,22 @@ final class JsonFields {
           ? parser.getText()
           : (String) context.handleUnexpectedToken(String.class, parser);
     }
+  }
+
+  static boolean isTrue(@Nullable Boolean flag) {
+    return Boolean.TRUE.equals(flag);
+  }
+
+  static String orEmpty(@Nullable String text) {
+    return text == null ? "" : text;
+  }
+
+  static <T> List<T> orEmpty(@Nullable List<T> list) {
+    return list == null ? List.of() : list;
+  }
+
+  static @Nullable String emptyToNull(String text) {
+    return text.isEmpty() ? null : text;
   }
 
   static String unsigned(long value) {

@@ -210,7 +210,7 @@ final class KeyRoutesV1 {
    * Returns the condition of a write, or null if it has none. An absent key has revision and
    * version 0, whereas the protocol would treat 0 as no condition at all.
    */
-  private static @Nullable Precondition condition(
+  static @Nullable Precondition condition(
       @Nullable String revision, @Nullable Long version, @Nullable Boolean absent) {
     boolean mustBeAbsent = Boolean.TRUE.equals(absent);
     int conditions =

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
@@ -14,7 +15,7 @@ final class KvAndClusterApiHolder {
   private final Supplier<String> unavailableReason;
   private volatile @Nullable Apis apis;
 
-  private record Apis(KvApi keys, ClusterApi cluster) {}
+  private record Apis(KvApi keys, ClusterApi cluster, AuthApi auth) {}
 
   /**
    * Creates a holder whose APIs are not available yet.
@@ -26,8 +27,8 @@ final class KvAndClusterApiHolder {
     this.unavailableReason = unavailableReason;
   }
 
-  void set(KvApi keys, ClusterApi cluster) {
-    apis = new Apis(keys, cluster);
+  void set(KvApi keys, ClusterApi cluster, AuthApi auth) {
+    apis = new Apis(keys, cluster, auth);
   }
 
   void clear() {
@@ -40,6 +41,10 @@ final class KvAndClusterApiHolder {
 
   ClusterApi cluster() {
     return requireApis().cluster;
+  }
+
+  AuthApi auth() {
+    return requireApis().auth;
   }
 
   private Apis requireApis() {

@@ -3,6 +3,7 @@ package io.quorate.server.transport.http;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -28,10 +30,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs reads and writes for the HTTP routes. They take the same path as gRPC requests, but have
- * no session, so a write that a client sends twice may be applied twice.
+ * no session, so a write that a client sends twice may be applied twice unless it has an
+ * idempotency key.
  *
  * <p>HTTP clients rarely retry, so a write that was definitely not applied, for example during a
- * leader change, is retried here until the request's deadline.
+ * leader change, is retried here until the request's deadline. A write with an idempotency key is
+ * also retried if its outcome is unknown.
  *
  * @param api the supplier of the read and write APIs; throws RequestException while they are
  *     unavailable
@@ -95,17 +99,54 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
         .writeAll(List.of(write), context, Runnable::run)
         .getFirst()
         .exceptionallyComposeAsync(
-            failure ->
-                shouldRetry(failure, context)
-                    ? send(write, context)
-                    : CompletableFuture.failedFuture(failure),
+            failure -> {
+              if (write.hasIdempotencyKey() && isUnknown(failure) && hasTimeToRetry(context)) {
+                return resend(write, context, failure);
+              }
+              return shouldRetry(failure, context)
+                  ? send(write, context)
+                  : CompletableFuture.failedFuture(failure);
+            },
             RETRIES);
+  }
+
+  /**
+   * Retries a write whose outcome is unknown. If the retry has no effect and does not find the
+   * recorded result either, the outcome remains unknown.
+   */
+  private CompletableFuture<WriteReply> resend(
+      WriteRequest write, RequestContext context, Throwable unknown) {
+    return AsyncCalls.call(() -> send(write, context))
+        .handle(
+            (reply, failure) -> {
+              if (failure != null) {
+                throw new CompletionException(
+                    ExceptionCauses.of(
+                        HttpErrors.hasCode(failure, ErrorCode.CONCERN_NOT_MET)
+                            ? failure
+                            : unknown));
+              }
+              if (reply.getResult().getRejected().getCode() == ErrorCode.OVERLOADED) {
+                throw new CompletionException(ExceptionCauses.of(unknown));
+              }
+              return reply;
+            });
+  }
+
+  private static boolean isUnknown(Throwable failure) {
+    return ExceptionCauses.of(failure) instanceof RequestException failed
+        && failed.error().getOutcome() == Outcome.UNKNOWN
+        && failed.error().getCode() != ErrorCode.INTERNAL;
+  }
+
+  private static boolean hasTimeToRetry(RequestContext context) {
+    return context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) >= 0;
   }
 
   private boolean shouldRetry(Throwable failure, RequestContext context) {
     if (!(ExceptionCauses.of(failure) instanceof RequestException rejected)
         || rejected.error().getOutcome() != Outcome.NOT_APPLIED
-        || context.deadline().remaining().compareTo(MIN_ATTEMPT_TIME) < 0) {
+        || !hasTimeToRetry(context)) {
       return false;
     }
     return switch (rejected.error().getCode()) {

@@ -97,6 +97,11 @@ final class OpenApi {
               .put("description", CallOptions.DESCRIPTIONS.get(name));
       addParameter(operation, name, "query", false, schema);
     }
+    if (route.kind() == Route.Kind.WRITE) {
+      ObjectNode schema =
+          schemas.of(String.class).put("description", IdempotencyHeader.DESCRIPTION);
+      addParameter(operation, IdempotencyHeader.NAME, "header", false, schema);
+    }
   }
 
   private static void addParameter(

@@ -1,6 +1,9 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -8,6 +11,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 
@@ -21,6 +25,15 @@ final class ProtoJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private ProtoJson() {}
+
+  /** Writes a message that is a component of a response record. */
+  static final class Serializer extends JsonSerializer<Message> {
+    @Override
+    public void serialize(Message message, JsonGenerator generator, SerializerProvider provider)
+        throws IOException {
+      provider.defaultSerializeValue(of(message), generator);
+    }
+  }
 
   static ObjectNode of(Message message) {
     ObjectNode object = JSON.objectNode();

@@ -4,23 +4,20 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ReplicationSummary;
 import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Rule;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import io.quorate.status.ReplicaState;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,34 +27,7 @@ import org.jspecify.annotations.Nullable;
  * call the leader the "master" and all other nodes "replicas". Any node can report on the whole
  * cluster.
  */
-final class ReplicationRoutes {
-  private final HttpConfig config;
-  private final Supplier<ClusterApi> cluster;
-  private final Supplier<NodeStatus> self;
-  private final Function<String, ReplicationSettingsStore.Reply> configurator;
-  private final Function<PromotionRequest, PromotionReply> promotions;
-
-  /**
-   * Creates the replication routes.
-   *
-   * @param cluster the supplier of the cluster API; throws RequestException while it is unavailable
-   * @param configurator the handler that saves replication settings given as JSON; throws
-   *     ConfigException if they are invalid
-   * @param promotions the handler for promotions and mode changes; may block
-   */
-  ReplicationRoutes(
-      HttpConfig config,
-      Supplier<ClusterApi> cluster,
-      Supplier<NodeStatus> self,
-      Function<String, ReplicationSettingsStore.Reply> configurator,
-      Function<PromotionRequest, PromotionReply> promotions) {
-    this.config = config;
-    this.cluster = cluster;
-    this.self = self;
-    this.configurator = configurator;
-    this.promotions = promotions;
-  }
-
+record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
   record Status(
       boolean enabled,
       @JsonPropertyDescription("the role of this node: master or replica") String role,
@@ -141,7 +111,15 @@ final class ReplicationRoutes {
       @JsonPropertyDescription("the number of operations to retain in the replication log")
           @Nullable Long logSize,
       @JsonPropertyDescription("the reconnect interval in seconds")
-          @Nullable Long reconnectInterval) {}
+          @Nullable Long reconnectInterval) {
+    ReplicationSettingsStore.Reply save(NodeHandlers handlers) {
+      try {
+        return handlers.configurator().apply(Json.toText(this));
+      } catch (ConfigException e) {
+        throw HttpException.invalid(String.valueOf(e.getMessage()));
+      }
+    }
+  }
 
   record Promote(
       @JsonPropertyDescription(
@@ -152,15 +130,6 @@ final class ReplicationRoutes {
           @Nullable Boolean acceptLoss,
       @JsonPropertyDescription("if true, performs a dry run that only reports what would happen")
           @Nullable Boolean plan) {}
-
-  record SetMode(
-      @JsonPropertyDescription("the new replication mode: async, semi-sync or sync") String mode,
-      @JsonPropertyDescription("the number of replicas that must store each write in mode sync")
-          @Nullable Integer syncQuorum,
-      @JsonPropertyDescription(
-              "if true, the change proceeds even though an unreachable replica may have been"
-                  + " promoted")
-          @Nullable Boolean acceptLoss) {}
 
   record Promoted(
       String from,
@@ -197,7 +166,7 @@ final class ReplicationRoutes {
             "saves replication settings, which take effect at the next start",
             Configure.class,
             ReplicationSettingsStore.Reply.class,
-            this::configure),
+            (fields, _) -> CompletableFuture.completedFuture(fields.save(admin.handlers()))),
         new Route<>(
             Rule.CLUSTER_ADMIN,
             "POST",
@@ -211,9 +180,9 @@ final class ReplicationRoutes {
             "POST",
             "/replication/mode",
             "changes the replication mode of the running cluster",
-            SetMode.class,
+            ClusterRoutes.SetMode.class,
             Promoted.class,
-            this::setMode));
+            (fields, _) -> run(fields.toRequest())));
   }
 
   private <A> Route<Route.NoParameters, A> viewRoute(
@@ -229,42 +198,25 @@ final class ReplicationRoutes {
   }
 
   private CompletableFuture<View> fetchView(RequestContext context) {
-    NodeStatus local = self.get();
-    return cluster
+    NodeStatus local = admin.self().get();
+    return admin
+        .cluster()
         .get()
         .status(StatusRequest.getDefaultInstance(), context)
         .thenApply(status -> View.of(status, local));
   }
 
   private CompletableFuture<Promoted> promote(Promote fields, RequestContext context) {
-    PromotionRequest request =
-        PromotionRequest.newBuilder()
-            .setNode(Objects.requireNonNullElse(fields.node, self.get().getNodeId()))
-            .setAcceptLoss(Boolean.TRUE.equals(fields.acceptLoss))
-            .setDryRun(Boolean.TRUE.equals(fields.plan))
-            .build();
-    return run(request);
-  }
-
-  private CompletableFuture<Promoted> setMode(SetMode fields, RequestContext context) {
-    if (fields.mode.isEmpty()) {
-      throw HttpException.invalid("mode must be async, semi-sync or sync");
-    }
-    if (fields.syncQuorum != null && fields.syncQuorum < 1) {
-      throw HttpException.invalid("sync_quorum must be at least 1; found " + fields.syncQuorum);
-    }
     return run(
         PromotionRequest.newBuilder()
-            .setMode(fields.mode)
-            .setSyncQuorum(Objects.requireNonNullElse(fields.syncQuorum, 0))
-            .setAcceptLoss(Boolean.TRUE.equals(fields.acceptLoss))
-            .build());
+            .setNode(Objects.requireNonNullElse(fields.node, admin.self().get().getNodeId()))
+            .setAcceptLoss(JsonFields.isTrue(fields.acceptLoss))
+            .setDryRun(JsonFields.isTrue(fields.plan)));
   }
 
-  private CompletableFuture<Promoted> run(PromotionRequest request) {
-    return CompletableFuture.supplyAsync(
-            () -> promotions.apply(request),
-            task -> NodeThreads.platform().name("quorate-promotion").start(task))
+  private CompletableFuture<Promoted> run(PromotionRequest.Builder request) {
+    return admin
+        .promote(request)
         .thenApply(
             reply ->
                 new Promoted(
@@ -274,15 +226,6 @@ final class ReplicationRoutes {
                     reply.getEpoch(),
                     reply.getUnavailableMs(),
                     reply.getMessage()));
-  }
-
-  private CompletableFuture<ReplicationSettingsStore.Reply> configure(
-      Configure fields, RequestContext context) {
-    try {
-      return CompletableFuture.completedFuture(configurator.apply(Json.toText(fields)));
-    } catch (ConfigException e) {
-      throw HttpException.invalid(String.valueOf(e.getMessage()));
-    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.quorate.server.transport.http;
 
+import static io.quorate.server.transport.http.JsonFields.orEmpty;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -148,10 +150,6 @@ final class TransactionRoutes {
             });
   }
 
-  private static <T> List<T> orEmpty(@Nullable List<T> list) {
-    return list == null ? List.of() : list;
-  }
-
   private static void requireOne(String message, @Nullable Object... alternatives) {
     if (Arrays.stream(alternatives).filter(Objects::nonNull).count() != 1) {
       throw HttpException.invalid(message);
@@ -259,7 +257,7 @@ final class TransactionRoutes {
           UpdateDocuments.newBuilder()
               .setCollection(update.collection)
               .addAllIds(update.ids)
-              .setSet(DocumentRoutes.fields(update.set))
+              .setSet(DocumentFields.fields(update.set))
               .addAllUnset(orEmpty(update.unset)));
     } else if (step.deleteDocuments != null) {
       DeleteDocumentsStep delete = step.deleteDocuments;
@@ -272,8 +270,8 @@ final class TransactionRoutes {
   private static Document document(TransactionDocument json) {
     return Document.newBuilder()
         .setId(json.id)
-        .setMetadata(DocumentRoutes.fields(json.metadata))
-        .addAllVector(orEmpty(json.vector).stream().map(Double::floatValue).toList())
+        .setMetadata(DocumentFields.fields(json.metadata))
+        .addAllVector(DocumentFields.vector(json.vector))
         .build();
   }
 

@@ -15,6 +15,7 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.security.TransportSecurity;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,17 @@ public final class CallerInterceptor implements ServerInterceptor {
   /** Returns the current gRPC context with another sender. */
   public static Context contextOf(Caller caller) {
     return Context.current().withValue(CALLER, caller);
+  }
+
+  /** Runs an action for a caller of another transport, so that it can be forwarded to a node. */
+  public static <T> T callAs(Caller caller, Supplier<T> action) {
+    Context context = contextOf(caller);
+    Context previous = context.attach();
+    try {
+      return action.get();
+    } finally {
+      context.detach(previous);
+    }
   }
 
   /**

@@ -44,6 +44,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.ColdReads;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +73,7 @@ class GrpcServerTest {
   private static ClusterService cluster(TestGrpcServer server) {
     return new ClusterService(
         FakeCluster::new,
-        new ClusterService.NodeHandlers(
+        new NodeHandlers(
             json -> new ReplicationSettingsStore.Reply(true, "", json),
             request -> PromotionReply.getDefaultInstance(),
             request -> RollbackReply.getDefaultInstance(),

@@ -101,7 +101,7 @@ class EventStreamTest {
               streams.add(stream);
               return CompletableFuture.<WatchStream>completedFuture(stream);
             });
-    started.serve(api, FakeCluster.of(ClusterStatus.getDefaultInstance()));
+    started.serve(api, FakeCluster.of(ClusterStatus.getDefaultInstance()), FakeNode.AUTH);
     return started;
   }
 

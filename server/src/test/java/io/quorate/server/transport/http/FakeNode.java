@@ -1,23 +1,55 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NodeHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Provides fakes for everything that the HTTP server needs from a node named n1. */
 final class FakeNode implements NodeHealth {
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
   static final AccessControl LOCAL_ACCESS =
       new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
+
+  static final NodeHandlers HANDLERS =
+      new NodeHandlers(
+          FakeNode::configure,
+          FakeNode::promote,
+          _ -> RollbackReply.getDefaultInstance(),
+          _ -> ResyncReply.getDefaultInstance(),
+          _ -> PromoteMirrorReply.getDefaultInstance());
+
+  /** An access control API with an empty policy, which accepts every change. */
+  static final AuthApi AUTH =
+      new AuthApi() {
+        @Override
+        public CompletableFuture<AuthPolicy> policy(RequestContext call) {
+          return CompletableFuture.completedFuture(AuthPolicy.getDefaultInstance());
+        }
+
+        @Override
+        public CompletableFuture<ChangePolicyReply> change(AuthChange change, RequestContext call) {
+          return CompletableFuture.completedFuture(ChangePolicyReply.getDefaultInstance());
+        }
+      };
 
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;
@@ -54,8 +86,7 @@ final class FakeNode implements NodeHealth {
             new FakeNode(),
             () -> "quorate_raft_term 3\n",
             () -> status,
-            FakeNode::configure,
-            FakeNode::promote);
+            FakeNode.HANDLERS);
     server.start();
     return server;
   }

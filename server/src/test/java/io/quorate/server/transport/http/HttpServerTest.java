@@ -53,8 +53,7 @@ class HttpServerTest {
                 .setLagMs(-1)
                 .build();
           },
-          FakeNode::configure,
-          FakeNode::promote);
+          FakeNode.HANDLERS);
 
   @BeforeEach
   void start() {
@@ -263,8 +262,7 @@ class HttpServerTest {
             health,
             () -> "",
             NodeStatus::getDefaultInstance,
-            FakeNode::configure,
-            FakeNode::promote);
+            FakeNode.HANDLERS);
     String message =
         String.valueOf(assertThrows(StartupException.class, second::start).getMessage());
     assertTrue(

@@ -49,7 +49,8 @@ class KeyRoutesTest {
 
   private HttpServer start(AccessControl access) {
     HttpServer started = FakeNode.startServer(access, NodeStatus.getDefaultInstance());
-    started.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER);
+    started.serve(
+        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER, FakeNode.AUTH);
     return started;
   }
 
@@ -75,6 +76,22 @@ class KeyRoutesTest {
     assertEquals(
         json("{'deleted':true,'key':'user:1'}"), send(request("/kv/del/user:1").DELETE(), 200));
     assertEquals("NOT_FOUND", send(request("/kv/get/user:1"), 404).get("code").asText());
+  }
+
+  @Test
+  void anUnknownOutcomeIsRetriedOnlyWithAnIdempotencyKey() throws Exception {
+    keys.nextFailures.add(RequestException.leadershipLost("lost"));
+    assertEquals("UNKNOWN", send(request("/v1/keys/k").DELETE(), 504).get("outcome").asText());
+
+    HttpRequest.Builder keyed = request("/v1/keys/k").header("Idempotency-Key", "1").DELETE();
+    keys.nextFailures.add(RequestException.leadershipLost("lost"));
+    send(keyed, 200);
+    assertEquals(keys.writes.get(1), keys.writes.get(2));
+
+    // The rejection of a retry says nothing about the first attempt.
+    keys.nextFailures.add(RequestException.leadershipLost("lost"));
+    keys.nextFailures.add(RequestException.overloaded(1, "busy"));
+    assertEquals("UNKNOWN", send(keyed, 504).get("outcome").asText());
   }
 
   @Test
@@ -361,7 +378,8 @@ class KeyRoutesTest {
     server.close();
     server =
         FakeNode.startServer(FakeNode.LOCAL_ACCESS, NodeStatus.newBuilder().setVoter(true).build());
-    server.serve(new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER);
+    server.serve(
+        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), NO_CLUSTER, FakeNode.AUTH);
     keys.nextFailures.add(RequestException.unavailable("the leader is stepping down"));
     keys.nextFailures.add(RequestException.notLeader("", "this node has just become the leader"));
     post("{\"key\":\"k\",\"value\":\"v\"}", 200);

@@ -79,7 +79,9 @@ class ReplicationRoutesTest {
   private HttpServer start(NodeStatus self, ClusterStatus cluster) {
     HttpServer started = FakeNode.startServer(FakeNode.LOCAL_ACCESS, self);
     started.serve(
-        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()), FakeCluster.of(cluster));
+        new KvApi(keys, keys, (_, _) -> new CompletableFuture<>()),
+        FakeCluster.of(cluster),
+        FakeNode.AUTH);
     return started;
   }
 
