@@ -8,7 +8,6 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 
-
 /**
  * Provides the rows of the endpoint table in docs/reference/http.md. This class is in the server's
  * package because the routes are not public.
