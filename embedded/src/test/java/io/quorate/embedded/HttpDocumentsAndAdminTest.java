@@ -149,7 +149,8 @@ class HttpDocumentsAndAdminTest {
 
   @Test
   void embedsTextAndReplaysTheWriteWhileTheEmbedderIsDown() throws Exception {
-    HttpServer embedder = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer embedder =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     embedder.createContext(
         "/",
         exchange -> {
