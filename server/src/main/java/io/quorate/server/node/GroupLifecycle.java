@@ -116,6 +116,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     grpc.add(admin.clusterService(group::clusterApi, errors));
     var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
     lockService = locks;
+    http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(group.authApi(), context.authorizer(), errors));
     grpc.resume();

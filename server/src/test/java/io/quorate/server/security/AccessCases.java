@@ -257,6 +257,9 @@ final class AccessCases {
     add(null, "DELETE /v1/leases/$LEASE", OK, WRITE_KEYS);
     // A valid watch would never end, so the service rejects this one after authorizing it.
     add(null, "GET /v1/watch?prefix=a/&cursor=x", REJECTED, READ_KEYS);
+    add(null, "PUT /v1/locks/a/$NEW {'lease':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "GET /v1/locks/a/$NEW", REJECTED, READ_KEYS);
+    add(null, "DELETE /v1/locks/a/$NEW?lease=$LEASE", OK, WRITE_KEYS, READ_KEYS);
   }
 
   private void httpDocuments() {

@@ -329,6 +329,7 @@ public final class MirrorNode implements ServerNode {
     grpc.add(service);
     grpc.add(new WatchService(overHttp, errors));
     var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
+    http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(admin, authorizer, errors));
     http.serve(new KvApi(overHttp, overHttp, overHttp), admin, admin);

@@ -7,6 +7,7 @@ import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.LockApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Authorizer;
@@ -101,6 +102,7 @@ public final class HttpServer implements AutoCloseable {
     var longRequests = new LongRequestLimiter(JettyListener.MAX_CONNECTIONS / 2);
     this.watches = new WatchRoutes(longRequests);
     routes.addAll(watches.all());
+    routes.addAll(new LockRoutes(group::locks, longRequests).all());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new DocumentRoutes(requests).all());
     routes.addAll(CollectionRoutes.all());
@@ -198,6 +200,11 @@ public final class HttpServer implements AutoCloseable {
   /** Enables the key-value and cluster endpoints. Called once the node's Raft group is running. */
   public void serve(KvApi keys, ClusterApi cluster, AuthApi auth) {
     group.set(keys, cluster, auth);
+  }
+
+  /** Enables the lock endpoints until the next call of {@link #suspend}. */
+  public void serveLocks(LockApi locks) {
+    group.setLocks(locks);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.quorate.server.transport.http;
 import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class KvAndClusterApiHolder {
   private final Supplier<String> unavailableReason;
   private volatile @Nullable Apis apis;
+  private volatile @Nullable LockApi locks;
 
   private record Apis(KvApi keys, ClusterApi cluster, AuthApi auth) {}
 
@@ -33,6 +35,15 @@ final class KvAndClusterApiHolder {
 
   void clear() {
     apis = null;
+    locks = null;
+  }
+
+  void setLocks(LockApi locks) {
+    this.locks = locks;
+  }
+
+  LockApi locks() {
+    return requireAvailable(locks);
   }
 
   KvApi keys() {
@@ -48,7 +59,10 @@ final class KvAndClusterApiHolder {
   }
 
   private Apis requireApis() {
-    Apis current = apis;
+    return requireAvailable(apis);
+  }
+
+  private <T> T requireAvailable(@Nullable T current) {
     if (current == null) {
       throw RequestException.unavailable(unavailableReason.get());
     }

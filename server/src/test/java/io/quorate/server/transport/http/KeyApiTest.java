@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -217,6 +218,33 @@ class KeyApiTest {
   }
 
   @Test
+  void aLockIsHandedOverWithAGreaterFencingToken() throws Exception {
+    String first = lockRequest();
+    String second = lockRequest();
+    primary.fail(404, "getLock", "{'name':'jobs/1'}");
+    JsonNode held = primary.call("acquireLock", first + ",'value':'a'}");
+    JsonNode refused = primary.call("acquireLock", second + "}");
+    assertFields("{'acquired':false,'holder':{'value':'a'}}", refused);
+    assertFalse(refused.has("fencing_token"));
+    assertEquals(held.get("holder"), replica.call("getLock", "{'name':'jobs/1'}").get("holder"));
+
+    var waiter = new FutureTask<>(() -> primary.call("acquireLock", second + ",'wait_ms':30000}"));
+    Thread.ofVirtual().start(waiter);
+    String holderKey = text(held.get("holder"), "key");
+    assertFields("{'released':true}", primary.call("releaseLock", first + "}"));
+    assertTrue(waiter.get().get("fencing_token").asLong() > held.get("fencing_token").asLong());
+    try (var events = watch(primaryUrl, "key=" + holderKey + "&after=" + text(held, "token"))) {
+      assertFields("{'type':'delete'}", events.nextChange());
+    }
+  }
+
+  /** Grants a lease, and returns the unterminated JSON of a lock request with it. */
+  private String lockRequest() throws Exception {
+    JsonNode lease = primary.call("grantLease", "{'ttl_ms':600000}");
+    return "{'name':'jobs/1','lease':'" + text(lease, "id") + "'";
+  }
+
+  @Test
   void aWatchResumesOnAnotherNodeFromTheLastEventId() throws Exception {
     primary.call("putKey", "{'key':'w/1','value':'a'}");
     String cursor;
@@ -299,6 +327,8 @@ class KeyApiTest {
         "GET /v1/keys?page=AAAA                               | page",
         "GET /v1/watch?key=a&prefix=a                         | exactly one of",
         "GET /v1/watch?key=a&cursor=x                         | cursor",
+        "PUT /v1/locks/x {'lease':'1','wait_ms':60001}        | must be from 0 to 60000",
+        "DELETE /v1/locks/x                                   | lease\\\" is missing",
         "POST /v1/leases {}                                   | ttl_ms\\\" is missing",
         "POST /v1/transactions {'compare':[{'key':'a'}]}      | exactly one of revision",
         "POST /v1/transactions {'then':[{}]}                  | exactly one of put",
