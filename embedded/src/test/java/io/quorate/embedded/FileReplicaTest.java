@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.Consistency;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Kv;
-import io.quorate.client.QuorateException;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.server.api.RequestException;
@@ -25,7 +24,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -147,9 +145,9 @@ class FileReplicaTest {
         assertThrows(InvalidArgumentException.class, () -> replica.client().kv().get("k"));
     assertContains(String.valueOf(refused.getMessage()), "consistency(Consistency.EVENTUAL)");
     assertThrows(UnsafeOperationException.class, () -> replica.client().kv().put("k", "v"));
-    var watch = replica.client().kv().withTimeout(Duration.ofSeconds(1)).watch("k");
+    var watch = replica.client().kv().watch("k");
     assertContains(
-        assertThrows(QuorateException.class, watch::open).toString(), "does not follow changes");
+        assertThrows(UnsafeOperationException.class, watch::open).toString(), "does not follow changes");
 
     Kv reads = replica.client().kv().withConsistency(Consistency.EVENTUAL);
     var done = new AtomicBoolean();

@@ -198,6 +198,7 @@ final class WatchCall implements WatchHandle {
           UNAUTHENTICATED,
           PERMISSION_DENIED,
           INVALID_ARGUMENT,
+          REFUSED,
           TOO_LARGE ->
           true;
       default -> false;
