@@ -147,7 +147,8 @@ class FileReplicaTest {
     assertThrows(UnsafeOperationException.class, () -> replica.client().kv().put("k", "v"));
     var watch = replica.client().kv().watch("k");
     assertContains(
-        assertThrows(UnsafeOperationException.class, watch::open).toString(), "does not follow changes");
+        assertThrows(UnsafeOperationException.class, watch::open).toString(),
+        "does not follow changes");
 
     Kv reads = replica.client().kv().withConsistency(Consistency.EVENTUAL);
     var done = new AtomicBoolean();

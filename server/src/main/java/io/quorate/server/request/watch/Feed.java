@@ -1,6 +1,8 @@
 package io.quorate.server.request.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.Deadline;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,9 @@ final class Feed {
 
   final WatchTarget target;
   final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
+
+  /** The time before which {@link FeedNotifier}, its only user, does not notify the watchers. */
+  Deadline pausedUntil = Deadline.after(Duration.ZERO);
 
   /** The events by counter. They are all that match the target after {@link #floor}. */
   @GuardedBy("this")

@@ -31,6 +31,7 @@ final class WatchDispatcher implements AutoCloseable {
   private final WatchSource source;
   private final Consumer<List<Watcher>> onTick;
   private final Runnable onIdle;
+  private final FeedNotifier notifier = new FeedNotifier();
   private final CoalescingSignal wakeUp = new CoalescingSignal();
   private final Thread thread = NodeThreads.platform().name("quorate-watch").unstarted(this::run);
 
@@ -115,6 +116,7 @@ final class WatchDispatcher implements AutoCloseable {
       Position current = position;
       if (current == null) {
         nextEntry.cancel(false);
+        notifier.clear();
         onIdle.run();
         wakeUp.await(IDLE_WAIT);
         continue;
@@ -132,8 +134,9 @@ final class WatchDispatcher implements AutoCloseable {
         onTick.accept(watchers());
         tick = Deadline.after(TICK);
       }
+      Deadline next = notifier.notifyDue(tick);
       if (!more) {
-        wakeUp.await(tick.remaining());
+        wakeUp.await(next.remaining());
       }
     }
     nextEntry.cancel(false);
@@ -147,7 +150,7 @@ final class WatchDispatcher implements AutoCloseable {
         try {
           ChangeBatch batch = ChangeBatch.read(view, from.cursor);
           end = batch.end();
-          append(from, batch).forEach(feed -> feed.watchers.forEach(Watcher::signal));
+          notifier.add(append(from, batch));
         } catch (RequestException e) {
           if (e.error().getCode() != ErrorCode.CURSOR_EXPIRED) {
             throw e;
