@@ -227,7 +227,10 @@ class LocksTest {
   void aLockIsGrantedAndKeptOnlyWithAMajority(@TempDir Path directory) {
     try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
       nodes.startAll();
-      try (var primary = nodes.client("n1").timeout(Duration.ofSeconds(2)).build()) {
+      // The holder must be notified even if the application has blocked its callback executor.
+      var blocked = new LinkedBlockingQueue<Runnable>();
+      var builder = nodes.client("n1").timeout(Duration.ofSeconds(2));
+      try (var primary = builder.callbackExecutor(blocked::add).build()) {
         var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
         long lease = primary.leases().grant(LONG).id();
         nodes.stop("n2");

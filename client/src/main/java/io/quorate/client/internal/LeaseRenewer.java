@@ -9,6 +9,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,10 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private final LeaseCalls leases;
   private final CallOptions callOptions;
   private final CallOptions revokeOptions;
+
+  /** Completes {@link #ended}, and therefore runs the actions that depend on it. */
+  private final Executor callbacks;
+
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile Lease lease;
 
@@ -40,8 +45,10 @@ final class LeaseRenewer implements LeaseKeepAlive {
       LeaseCalls leases,
       CallOptions callOptions,
       WriteConcern renewalConcern,
-      Lease lease) {
+      Lease lease,
+      Executor callbacks) {
     this.context = context;
+    this.callbacks = callbacks;
     this.leases = leases;
     this.lease = lease;
     this.revokeOptions = callOptions;
@@ -88,7 +95,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     var message =
         "lease %d was not renewed in time and may have expired%s".formatted(lease.id(), lastError);
     var failure = ErrorDetails.of(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
-    context.loop.runCallback(() -> ended.completeExceptionally(ErrorMapper.exception(failure)));
+    callbacks.execute(() -> ended.completeExceptionally(ErrorMapper.exception(failure)));
   }
 
   /**
@@ -126,9 +133,9 @@ final class LeaseRenewer implements LeaseKeepAlive {
     var cause = failure == null ? null : ClientContext.unwrap(failure);
     lastError = cause == null ? "" : ": " + cause.getMessage();
     if (context.calls.isClosed()) {
-      context.loop.runCallback(this::close);
+      callbacks.execute(this::close);
     } else if (cause instanceof NotFoundException notFound) {
-      context.loop.runCallback(() -> ended.completeExceptionally(notFound));
+      callbacks.execute(() -> ended.completeExceptionally(notFound));
     } else if (renewedLease != null) {
       lease = renewedLease;
       scheduleRenewal(renewedLease.ttl().dividedBy(3));

@@ -64,7 +64,9 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
   public LeaseKeepAlive autoKeepAlive(Lease lease) {
     // Use the default write concern, because a stronger one could make the renewal wait for an
     // unavailable member.
-    var renewer = new LeaseRenewer(context, leases, callOptions, WriteConcern.DEFAULT, lease);
+    var renewer =
+        new LeaseRenewer(
+            context, leases, callOptions, WriteConcern.DEFAULT, lease, context.loop::runCallback);
     renewer.start();
     return renewer;
   }

@@ -65,8 +65,10 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
    * could keep renewing a lock that its successor has already given to another client.
    */
   LeaseRenewer keepAlive(Lease lease) {
+    // The loss of a lock must not wait for the callback executor, which the application can block.
     var renewer =
-        new LeaseRenewer(context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease);
+        new LeaseRenewer(
+            context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease, Runnable::run);
     renewer.start();
     return renewer;
   }
