@@ -96,6 +96,14 @@ final class HttpErrors {
   }
 
   private static int status(Error error) {
+    // A request with several steps, such as a wait for a lock, can be rejected after its first one.
+    boolean mayBeApplied =
+        error.getOutcome() == Outcome.UNKNOWN || error.getOutcome() == Outcome.APPLIED;
+    int status = statusOfCode(error);
+    return mayBeApplied && status != 500 ? 504 : status;
+  }
+
+  private static int statusOfCode(Error error) {
     return switch (error.getCode()) {
       case INTERNAL, ERROR_CODE_UNSPECIFIED, UNRECOGNIZED, DATA_CORRUPT -> 500;
       case TIMEOUT, CONCERN_NOT_MET, LEADERSHIP_LOST -> 504;

@@ -206,6 +206,10 @@ class KeyRoutesTest {
     assertFailure(504, "UNAVAILABLE", "UNKNOWN");
     keys.failure = RequestException.of(ErrorCode.CONCERN_NOT_MET, Outcome.APPLIED, "one of two");
     assertFailure(504, "CONCERN_NOT_MET", "APPLIED");
+    for (ErrorCode code : List.of(ErrorCode.PERMISSION_DENIED, ErrorCode.DISK_FULL)) {
+      keys.failure = RequestException.of(code, Outcome.UNKNOWN, "a later step was rejected");
+      assertFailure(504, code.name(), "UNKNOWN");
+    }
     keys.failure = RequestException.overloaded(20, "the queue is full");
     assertFailure(503, "OVERLOADED", "NOT_APPLIED");
     server.suspend();
