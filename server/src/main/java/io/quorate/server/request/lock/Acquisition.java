@@ -134,8 +134,9 @@ final class Acquisition {
     try {
       waiter.turn.get(waitDeadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      // Otherwise a caller that only ever waits briefly might never get its turn.
-      await(waiter.caughtUp, Outcome.NOT_APPLIED);
+      // Otherwise a caller that only ever waits briefly might never get its turn. If this wait
+      // fails too, a claim can still be submitted before the waiter is removed.
+      await(waiter.caughtUp, Outcome.UNKNOWN);
     } catch (ExecutionException e) {
       await(waiter.turn, Outcome.NOT_APPLIED);
     } catch (InterruptedException e) {
