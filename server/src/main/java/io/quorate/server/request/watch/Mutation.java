@@ -48,9 +48,19 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
       Mutation mutation = matching.get(i);
       boolean last =
           i + 1 == matching.size() || matching.get(i + 1).transaction != mutation.transaction;
-      events.add(Event.of(mutation.cursor, mutation.describe(keysOnly).setLastInTransaction(last)));
+      WatchEvent.Builder event = mutation.describe(keysOnly).setLastInTransaction(last);
+      events.add(Event.of(last ? mutation.cursor : mutation.cursorInTransaction(), event));
     }
     return events;
+  }
+
+  /**
+   * Returns the cursor for an event that does not end its transaction. A progress mark at that
+   * cursor must not report the transaction's revision, because some of its events are still to
+   * come. Writes from before the cluster had revisions share theirs, so they are left as they are.
+   */
+  private WatchCursor cursorInTransaction() {
+    return change.getRevision() == 0 ? cursor : cursor.withRevision(cursor.revision() - 1);
   }
 
   private WatchEvent.Builder describe(boolean keysOnly) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     The cursor is valid only on a history that contains this entry
  * @param stamp the low bits of that entry's wall clock if it made the change, and otherwise 0
  * @param counter the number of the last change that the watch has passed
- * @param revision the revision of the last write at or before that change
+ * @param revision the revision of the last write that the watch has passed completely
  * @param snapshotKey the last key or document ID of an unfinished snapshot, which is empty before
  *     the first one; null if there is no unfinished snapshot
  */

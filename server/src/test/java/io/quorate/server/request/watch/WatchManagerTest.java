@@ -218,10 +218,11 @@ class WatchManagerTest {
         List.of(events.getLast()),
         events.stream().filter(WatchEvent::getLastInTransaction).toList());
     for (int i : new int[] {0, 23, 24, 500, 998}) {
-      assertEquals(
-          events.subList(i + 1, 1_000),
-          watch(node, PREFIX + at(events.get(i).getCursor())).events(999 - i));
+      TestWatch resumed = watch(node, PREFIX + at(events.get(i).getCursor()));
+      assertEquals(watch.first.getRevision(), resumed.first.getRevision(), "still incomplete");
+      assertEquals(events.subList(i + 1, 1_000), resumed.events(999 - i));
     }
+    assertEquals(events.getLast().getRevision(), watch.next().getRevision());
   }
 
   @Test
