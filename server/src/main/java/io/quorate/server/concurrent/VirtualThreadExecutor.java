@@ -23,9 +23,20 @@ public final class VirtualThreadExecutor implements Executor, AutoCloseable {
   @Override
   public void execute(Runnable task) {
     try {
-      threads.execute(task);
+      threads.execute(() -> run(task));
     } catch (RejectedExecutionException e) {
       throw RequestException.unavailable("this node is stopping");
+    }
+  }
+
+  private void run(Runnable task) {
+    try {
+      task.run();
+    } catch (RequestException e) {
+      // This is how a task reports that close() has interrupted its wait, which is not an error.
+      if (!threads.isShutdown()) {
+        throw e;
+      }
     }
   }
 
