@@ -31,6 +31,7 @@ class VirtualThreadExecutorTest {
     assertTrue(thread.join(Duration.ofSeconds(10)));
     assertFalse(uncaught.isDone());
   }
+
   @Test
   void closeInterruptsRunningTasksAndRejectsNewOnes() throws Exception {
     var tasks = new VirtualThreadExecutor("test-");
