@@ -58,6 +58,12 @@ public final class ChangeLog {
   private static final int MAX_TRIMMED_PER_ENTRY = 16;
 
   /**
+   * The bytes that closing a segment counts toward the work limit of an entry. This was the size of
+   * the segment's key and value in entry version 7, and must not follow their current size.
+   */
+  private static final int SEGMENT_WORK_BYTES = 9 + 24;
+
+  /**
    * A closed segment of the change log, covering records {@code first} to {@code first + count -
    * 1}.
    */
@@ -109,6 +115,9 @@ public final class ChangeLog {
   private ChangePosition lastTrimmed = ChangePosition.NONE;
 
   private final Deque<Segment> segments = new ArrayDeque<>();
+
+  /** The segments that the current entry has closed, which are stored after its last command. */
+  private final List<Segment> closed = new ArrayList<>();
 
   /** The changes made so far by the operation that is being applied. */
   private final List<Change.Builder> pending = new ArrayList<>();
@@ -364,7 +373,8 @@ public final class ChangeLog {
 
   private void closeSegment(Batch batch) {
     var segment = new Segment(openFirst, next - openFirst, openBytes, openLastMs, lastAppended);
-    batch.put(ColumnFamily.META, Keyspace.changeSegment(segment.first), segment.encode());
+    batch.budget().write(SEGMENT_WORK_BYTES);
+    closed.add(segment);
     segments.add(segment);
     openFirst = next;
     openBytes = 0;
@@ -389,6 +399,10 @@ public final class ChangeLog {
         || openBytes >= Math.max(1, limits.bytes() / SEGMENTS_PER_LIMIT)) {
       closeSegment(batch);
     }
+    for (Segment segment : closed) {
+      batch.put(ColumnFamily.META, Keyspace.changeSegment(segment.first), segment.encode());
+    }
+    closed.clear();
     int remaining = MAX_TRIMMED_PER_ENTRY;
     long previousFirst = first;
     while (remaining > 0

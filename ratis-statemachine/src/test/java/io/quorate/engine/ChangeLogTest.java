@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.change.ChangeLog;
+import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -20,6 +22,8 @@ import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
+import io.quorate.store.WorkBudget;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ChangeLogTest extends EngineFixture {
   @Test
@@ -56,6 +61,29 @@ class ChangeLogTest extends EngineFixture {
     assertEquals("a", changes.get(1).change().getDelete().getKey().toStringUtf8());
     assertTrue(changes.get(1).change().getDelete().getValue().isEmpty());
     assertEquals("granted", changes.get(2).change().getLease().getKind());
+  }
+
+  @Test
+  void closingASegmentCountsTheSameWorkAsInEntryVersion7(@TempDir Path other) {
+    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400);
+    try (RocksStore store = new StateDirectory(other).open(StoreOptions.SMALL)) {
+      ChangeLog log = ChangeLog.open(store);
+      var first = new Batch(store, 1, 1, 1, 1, new RecordHasher());
+      log.lease(1, 1_000, "granted", first);
+      log.endOperation(first, 0, 0, 0, 0, null);
+      log.endEntry(first, limits);
+
+      var second = new Batch(store, 1, 2, 101, 101, new RecordHasher());
+      WorkBudget budget = second.budget();
+      budget.enforce();
+      log.beginEntry(second, limits);
+      // A unit is 1,024 written bytes, and the segment counts as one record of 33 bytes.
+      long remaining = WorkBudget.OPERATION_UNITS - 2;
+      assertFalse(budget.isExhaustedAfter(remaining, 1024 - 34));
+      assertTrue(budget.isExhaustedAfter(remaining, 1024 - 33));
+      log.endEntry(second, limits);
+      assertTrue(second.hasWritten(ColumnFamily.META, Keyspace.changeSegment(1)));
+    }
   }
 
   @Test
