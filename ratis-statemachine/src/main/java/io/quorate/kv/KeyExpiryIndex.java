@@ -7,6 +7,7 @@ import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,20 +16,33 @@ import java.util.List;
  *
  * <p>The index also stores a lower bound on these times, which puts lower and {@link #due} raises.
  * Finding the exact minimum after every entry would scan the tombstones that overwritten keys leave
- * behind. The bound decides how much work a write does, so it is part of the replicated state.
+ * behind. For the same reason, {@link #due} looks only a short time ahead, and a count shows when
+ * no keys remain. The bound decides how much work a write does, so it is part of the replicated state.
  *
  * <p>If a batch fails to be written, replace this instance. Used only by the apply thread.
  */
 public final class KeyExpiryIndex {
   private static final long NEVER = Long.MAX_VALUE;
 
-  private long nextMs;
+  /**
+   * How far {@link #due} scans beyond the current time. Keys that are rewritten often leave a
+   * tombstone for each write until their expiration time, and the work limit cannot count those.
+   */
+  private static final long LOOKAHEAD_MS = 1_000;
+
+  private long nextMs = NEVER;
+  private long size;
   private long storedNextMs;
+  private long storedSize;
 
   public KeyExpiryIndex(StateReader state) {
     Bytes stored = state.get(ColumnFamily.META, Keyspace.NEXT_KEY_EXPIRY_KEY);
-    nextMs = stored == null ? NEVER : BigEndianLongs.get(stored.array(), 0);
+    if (stored != null) {
+      nextMs = BigEndianLongs.get(stored.array(), 0);
+      size = BigEndianLongs.get(stored.array(), 8);
+    }
     storedNextMs = nextMs;
+    storedSize = size;
   }
 
   /** Returns a cluster time before which no key expires, or {@code Long.MAX_VALUE}. */
@@ -40,6 +54,7 @@ public final class KeyExpiryIndex {
     if (record.hasTtl()) {
       batch.putNew(ColumnFamily.LEASE, indexKey(record, batch), Bytes.EMPTY);
       nextMs = Math.min(nextMs, batch.timeMs() + record.ttlMs());
+      count(1, batch);
     }
   }
 
@@ -50,7 +65,13 @@ public final class KeyExpiryIndex {
           ColumnFamily.LEASE,
           key,
           batch.hasher().compute(ColumnFamily.LEASE, key, Bytes.EMPTY.array()));
+      count(-1, batch);
     }
+  }
+
+  private void count(int added, Batch batch) {
+    size += added;
+    batch.onRollBack(() -> size -= added);
   }
 
   private static Bytes indexKey(KeyValue record, Batch batch) {
@@ -59,16 +80,19 @@ public final class KeyExpiryIndex {
 
   /**
    * Returns up to {@code limit} expired keys, earliest first, and raises the lower bound to the
-   * first key that is not returned. The caller must delete or {@link #postpone} each of them.
+   * first key that is not returned, or to the end of the scan. The caller must delete or {@link #postpone} each of them.
    */
   List<Bytes> due(int limit, Batch batch) {
     var keys = new ArrayList<Bytes>();
+    if (nextMs > batch.timeMs()) {
+      return keys;
+    }
     Bytes start = Keyspace.keyExpiry(nextMs, Bytes.EMPTY);
-    nextMs = NEVER;
+    nextMs = batch.timeMs() + LOOKAHEAD_MS;
     batch.scan(
         ColumnFamily.LEASE,
         start,
-        Keyspace.KEY_EXPIRIES.prefixEnd(),
+        Keyspace.keyExpiry(nextMs, Bytes.EMPTY),
         (key, _) -> {
           long expiresMs = Keyspace.firstNumber(key);
           if (expiresMs > batch.timeMs() || keys.size() >= limit) {
@@ -85,14 +109,18 @@ public final class KeyExpiryIndex {
     nextMs = batch.timeMs() + record.ttlMs();
   }
 
-  /** Stores the lower bound. Must be called after the entry's last command. */
+  /** Stores the lower bound and the count. Must be called after the entry's last command. */
   public void endEntry(Batch batch) {
-    if (nextMs != storedNextMs) {
+    if (size == 0) {
+      nextMs = NEVER;
+    }
+    if (nextMs != storedNextMs || size != storedSize) {
       batch.put(
           ColumnFamily.META,
           Keyspace.NEXT_KEY_EXPIRY_KEY,
-          Bytes.wrap(BigEndianLongs.bytes(nextMs)));
+          Bytes.wrap(ByteBuffer.allocate(16).putLong(nextMs).putLong(size).array()));
       storedNextMs = nextMs;
+      storedSize = size;
     }
   }
 }

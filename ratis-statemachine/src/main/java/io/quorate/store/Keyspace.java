@@ -36,7 +36,7 @@ import java.nio.charset.StandardCharsets;
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4
  *          'r'                            → last revision:8, epoch of the last revision jump:8
- *          't'                            → lower bound on the expiration times of keys:8
+ *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
@@ -69,7 +69,6 @@ public final class Keyspace {
   public static final Bytes DIGEST_MARKS = Bytes.utf8("m");
   public static final Bytes LEASE_HEADERS = Bytes.utf8("h");
   public static final Bytes LEASE_EXPIRIES = Bytes.utf8("e");
-  public static final Bytes KEY_EXPIRIES = Bytes.utf8("t");
   public static final Bytes SESSION_EXPIRIES = Bytes.utf8("e");
   public static final Bytes IDEMPOTENCY_EXPIRIES = Bytes.utf8("x");
   public static final Bytes IDEMPOTENCY_TOTALS_KEY = Bytes.utf8("t");

@@ -209,6 +209,30 @@ class RevisionTest extends EngineFixture {
   }
 
   @Test
+  void expiryScansOnlyOneSecondAheadAndStillFindsLaterKeys() {
+    var expire = new Command.ExpireKeys(10);
+    revisions(putWithTtl(KEY, 60_000), putWithTtl(Bytes.utf8("short"), 1));
+    var inMissingCollection = putDocument(Precondition.NONE);
+    var rolledBack =
+        new KvOperation.Transaction(
+            List.of(), List.of(new KvOperation.Delete(KEY), inMissingCollection), List.of());
+    assertEquals(List.of(0L), revisions(rolledBack));
+    driver.timeMs++;
+    assertEquals(List.of(4L), revisions(expire));
+    long nowMs = driver.timeMs;
+    assertEquals(nowMs + 1_000, driver.engine.nextKeyExpiryMs());
+
+    driver.engine.flush();
+    driver.close();
+    driver = new Driver(directory);
+    driver.timeMs = nowMs + 59_998;
+    assertEquals(List.of(0L), revisions(expire));
+    assertEquals(++driver.timeMs, driver.engine.nextKeyExpiryMs());
+    assertEquals(List.of(5L), revisions(expire));
+    assertEquals(Long.MAX_VALUE, driver.engine.nextKeyExpiryMs());
+  }
+
+  @Test
   void aWriteExpiresItsKeyFirst() {
     revisions(putWithTtl(KEY, 5));
     driver.timeMs += 5;
