@@ -28,6 +28,12 @@ public record ProposedCommand(
       throw new InvalidCommandException(
           "a write cannot have both a session and an idempotency key");
     }
+    if (idempotencyKey != null
+        && command instanceof SessionOperation.Resolve resolve
+        && resolve.sessionId() != 0) {
+      throw new InvalidCommandException(
+          "a request to resolve a write of a session cannot have an idempotency key");
+    }
     if (sessionId < 0 || sequence < 0 || acknowledged < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
           "session ID and sequence must both be positive or both be 0, and the acknowledged"

@@ -17,7 +17,8 @@ import java.util.List;
  * <p>The index also stores a lower bound on these times, which puts lower and {@link #due} raises.
  * Finding the exact minimum after every entry would scan the tombstones that overwritten keys leave
  * behind. For the same reason, {@link #due} looks only a short time ahead, and a count shows when
- * no keys remain. The bound decides how much work a write does, so it is part of the replicated state.
+ * no keys remain. The bound decides how much work a write does, so it is part of the replicated
+ * state.
  *
  * <p>If a batch fails to be written, replace this instance. Used only by the apply thread.
  */
@@ -80,7 +81,8 @@ public final class KeyExpiryIndex {
 
   /**
    * Returns up to {@code limit} expired keys, earliest first, and raises the lower bound to the
-   * first key that is not returned, or to the end of the scan. The caller must delete or {@link #postpone} each of them.
+   * first key that is not returned, or to the end of the scan. The caller must delete or {@link
+   * #postpone} each of them.
    */
   List<Bytes> due(int limit, Batch batch) {
     var keys = new ArrayList<Bytes>();

@@ -60,7 +60,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
       TopologySource topology,
       GrpcErrorMapper errors,
       Duration scanIdleTimeout) {
-    this.writes = writes;
+    this.writes = new IdempotencyKeyBinder(writes);
     this.reads = reads;
     this.topology = topology;
     this.errors = errors;

@@ -2,6 +2,7 @@ package io.quorate.server.transport.grpc;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,6 +20,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,26 @@ class KvServiceTest {
       assertEquals(
           7, server.blocking().write(TestGrpcServer.put(7, 1)).getResult().getPut().getVersion());
       assertTrue(server.blocking().read(ReadRequest.getDefaultInstance()).getGet().getFound());
+    }
+  }
+
+  @Test
+  void anIdempotencyKeyCannotReplayTheResultOfAnotherOperation() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.writes.paused = true;
+      var put = TestGrpcServer.put(0, 1).toBuilder().clearSessionId();
+      put.getIdempotencyKeyBuilder().setKey("a");
+      var lookup = put.clone();
+      lookup.getOperationBuilder().getResolveBuilder();
+      for (var write : List.of(put, put, lookup)) {
+        int sent = server.writes.pending.size();
+        var _ = KvGrpc.newFutureStub(server.channel).write(write.build());
+        await().until(() -> server.writes.pending.size() > sent);
+      }
+      var keys =
+          server.writes.pending.stream().map(write -> write.request().getIdempotencyKey()).toList();
+      assertEquals(keys.get(0), keys.get(1));
+      assertNotEquals(keys.get(0), keys.get(2));
     }
   }
 
