@@ -3,6 +3,7 @@
 PythonClientIT starts a primary with two replicas that require TLS and credentials, and describes
 it in these variables: QUORATE_TEST_ENDPOINTS, QUORATE_CACERT, QUORATE_TOKEN_FILE (of an
 administrator), and QUORATE_TEST_CERT and QUORATE_TEST_KEY (an administrator's certificate).
+QUORATE_TEST_NEW_NODE is the endpoint of a node that has not joined a cluster.
 """
 
 import json

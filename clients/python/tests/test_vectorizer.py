@@ -1,6 +1,7 @@
 """Runs Vectorizer's examples with only the import and the addresses changed."""
 
 import asyncio
+import os
 import re
 import textwrap
 from pathlib import Path
@@ -21,8 +22,12 @@ def test_examples_run(
     client.create_collection("collection", dimension=embedder.dimension, embedder=embedder.config)
     guide = Path(__file__).with_name("vectorizer_examples.md").read_text()
     code = "\n".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL))
+    # The setup example assigns both roles, which only a node outside of a cluster accepts.
+    new_node = os.environ["QUORATE_TEST_NEW_NODE"]
     for original, replacement in {
         "from vectorizer_sdk import ": "from quorate import AsyncClient as ",
+        "# Master node configuration": f"client = VectorizerClient({new_node!r})",
+        "# Master handles writes": f"client = VectorizerClient({endpoints[0]!r})",
         "http://localhost:15002": endpoints[0],
         "http://master:15002": endpoints[0],
         "http://replica1:15002": endpoints[1],

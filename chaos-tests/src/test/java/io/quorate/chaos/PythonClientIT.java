@@ -3,8 +3,12 @@ package io.quorate.chaos;
 import static io.quorate.harness.local.CertificateDirectory.ADMIN;
 import static java.util.stream.Collectors.joining;
 
+import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -37,6 +41,8 @@ class PythonClientIT {
         .tls()
         .run(
             cluster -> {
+              int newNodePort = PortAllocator.block();
+              cluster.onClose(startNewNode(temp, newNodePort)::close);
               var files = cluster.security().certificates();
               var token = cluster.client().admin().auth().createToken(ADMIN, "pytest");
               var endpoints =
@@ -49,6 +55,7 @@ class PythonClientIT {
                       "env",
                       "PYTHONPATH=" + packages,
                       "QUORATE_TEST_ENDPOINTS=" + endpoints,
+                      "QUORATE_TEST_NEW_NODE=http://127.0.0.1:" + (newNodePort + 2),
                       "QUORATE_CACERT=" + files.ca().toAbsolutePath(),
                       "QUORATE_TOKEN_FILE="
                           + Files.writeString(temp.resolve("token"), token.secret()),
@@ -62,5 +69,21 @@ class PythonClientIT {
                       "--durations=5",
                       CLIENT.resolve("tests").toString()));
             });
+  }
+
+  /** Starts a node that belongs to no cluster, so that its role can still be configured. */
+  private static ServerProcess startNewNode(Path directory, int port) throws IOException {
+    var settings =
+        """
+        insecure: true
+        node: {name: new, data_dir: %s}
+        listen: {base_port: %d}
+        disk: {ballast_bytes: 1MiB}
+        election: {warm_up: false}
+        """
+            .formatted(directory.resolve("data"), port);
+    var config = Files.writeString(directory.resolve("node.yaml"), settings);
+    return new CliRunner(directory)
+        .runInShell("./quorate-server --config " + config, directory.resolve("log"));
   }
 }
