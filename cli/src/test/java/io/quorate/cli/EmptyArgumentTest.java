@@ -68,7 +68,9 @@ class EmptyArgumentTest {
                   // Global options behave alike everywhere, so one command covers them.
                   .filter(
                       arg -> !arg.inherited() || spec.qualifiedName().equals("quorate kv delete"))
-                  .map(arg -> new Argument(name(spec, arg), line(spec, arg)));
+                  .map(arg -> new Argument(name(spec, arg), line(spec, arg)))
+                  // An empty prefix watches all keys, so that command would never return.
+                  .filter(argument -> !argument.name().equals("watch PREFIX"));
             });
   }
 
