@@ -62,6 +62,6 @@ final class ConsoleExamples {
   }
 
   private static String withoutRevisions(String text) {
-    return text.replaceAll("\"[0-9]{19}\"", "REVISION");
+    return text.replaceAll("(revision|fencing_token)\":\"[0-9]+\"", "$1");
   }
 }

@@ -59,7 +59,7 @@ class HttpExamplesIT {
             redocly.toString(),
             "lint",
             document.toString());
-    assertFalse(report.contains("warning"), report);
+    assertFalse(report.matches("(?s).*You have \\d+ warning.*"), report);
   }
 
   @Test
