@@ -32,7 +32,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
    *
    * @param bufferBytes the total size of the recent events that are kept in memory
    * @param snapshotPinTime how long a snapshot may keep one view of the state
-   * @param leaderTimeout how long the node may take to prove that its state is recent. It is also
+   * @param leaderTimeout how long the node may take to verify that its state is recent. It is also
    *     the longest wait for the node to reach a cursor, after which another node is a better
    *     choice
    */

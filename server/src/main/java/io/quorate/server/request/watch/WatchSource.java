@@ -10,7 +10,7 @@ import io.quorate.server.storage.state.StateAccess;
 
 /** Gives watches access to the local state, and translates the failures of that access. */
 record WatchSource(StateAccess state, ReadService reads) {
-  /** The freshness that the node must keep proving while it serves a watch that is not eventual. */
+  /** The freshness that the node must maintain while it serves a watch that is not eventual. */
   static final ReadOptions RECENT =
       ReadOptions.newBuilder().setConsistency(Consistency.BOUNDED).setMaxStalenessMs(2000).build();
 

@@ -45,7 +45,7 @@ final class OpenApiSchemas {
     ObjectNode schema = of(component.getGenericType());
     JsonPropertyDescription description =
         component.getAccessor().getAnnotation(JsonPropertyDescription.class);
-    // OpenAPI 3.0 does not allow other keywords beside a reference.
+    // OpenAPI 3.0 does not allow other keywords alongside a reference.
     return description == null || schema.has("$ref")
         ? schema
         : schema.put("description", description.value());
