@@ -20,7 +20,8 @@ final class DiskGrowthClassifier {
                   operation.getTransaction().getThenList(),
                   operation.getTransaction().getOtherwiseList())
               .flatMap(List::stream)
-              .anyMatch(step -> step.hasPut() || step.hasPutDocuments() || step.hasUpdateDocuments());
+              .anyMatch(
+                  step -> step.hasPut() || step.hasPutDocuments() || step.hasUpdateDocuments());
       case DELETE,
           DELETE_RANGE,
           LEASE_KEEP_ALIVE,
