@@ -6,14 +6,9 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
-import io.quorate.proto.v1.LeaseGrant;
-import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Rule;
@@ -112,18 +107,15 @@ final class KeyRoutes {
   private CompletableFuture<SetReply> set(SetRequest request, RequestContext context) {
     Put.Builder put =
         Put.newBuilder().setKey(ByteString.copyFromUtf8(request.key)).setValue(value(request));
-    // Validate the write concern first, so that an invalid request does not leave an unused lease
-    // behind.
-    KvRequestExecutor.checkConcern(request.concern);
-    return grantLease(request.ttl, context)
-        .thenCompose(
-            lease ->
-                requests
-                    .write(
-                        Operation.newBuilder().setPut(put.setLeaseId(lease)),
-                        request.concern,
-                        context)
-                    .exceptionallyCompose(failure -> revokeLeaseAndFail(lease, failure, context)))
+    if (request.ttl != null) {
+      if (request.ttl <= 0 || request.ttl > Integer.MAX_VALUE) {
+        throw HttpException.invalid(
+            "\"ttl\" must be a positive number of seconds; found " + request.ttl);
+      }
+      put.setTtlMs(request.ttl * 1000);
+    }
+    return requests
+        .write(Operation.newBuilder().setPut(put), request.concern, context)
         .thenApply(
             reply ->
                 new SetReply(
@@ -132,60 +124,6 @@ final class KeyRoutes {
                     reply.getTentative() ? null : reply.getResult().getPut().getVersion(),
                     reply.getTentative() ? true : null,
                     List.copyOf(reply.getAcknowledgedByList())));
-  }
-
-  /**
-   * Grants a lease with the given TTL and returns its ID. Returns 0, meaning no lease, if {@code
-   * seconds} is null.
-   */
-  private CompletableFuture<Long> grantLease(@Nullable Long seconds, RequestContext context) {
-    if (seconds == null) {
-      return CompletableFuture.completedFuture(0L);
-    }
-    if (seconds <= 0 || seconds > Integer.MAX_VALUE) {
-      throw HttpException.invalid("\"ttl\" must be a positive number of seconds; found " + seconds);
-    }
-    LeaseGrant grant = LeaseGrant.newBuilder().setTtlMs(seconds * 1000).build();
-    return requests
-        .write(Operation.newBuilder().setLeaseGrant(grant), null, context)
-        .thenApply(reply -> reply.getResult().getLease().getLeaseId())
-        .exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(leaseGrantFailure(failure)));
-  }
-
-  /**
-   * Returns the error for a set request with a TTL whose lease could not be granted. The error has
-   * the outcome NOT_APPLIED, because the key was not written even if the lease was in fact created.
-   */
-  private static Throwable leaseGrantFailure(Throwable failure) {
-    return isNotApplied(failure)
-        ? failure
-        : RequestException.unavailable(
-            "the key was not set because the lease for its ttl could not be confirmed: "
-                + ExceptionCauses.of(failure).getMessage());
-  }
-
-  private static boolean isNotApplied(Throwable failure) {
-    return ExceptionCauses.of(failure) instanceof RequestException rejection
-        && rejection.error().getOutcome() == Outcome.NOT_APPLIED;
-  }
-
-  /**
-   * Handles a failed write of a key with a TTL, and returns a future that fails with the same
-   * error. If the write was definitely not applied, first revokes the lease that was granted for
-   * the TTL.
-   */
-  private CompletableFuture<WriteReply> revokeLeaseAndFail(
-      long lease, Throwable failure, RequestContext context) {
-    CompletableFuture<WriteReply> failed = CompletableFuture.failedFuture(failure);
-    if (lease == 0 || !isNotApplied(failure)) {
-      return failed;
-    }
-    LeaseRevoke revoke = LeaseRevoke.newBuilder().setLeaseId(lease).build();
-    return requests
-        .write(Operation.newBuilder().setLeaseRevoke(revoke), null, context)
-        .thenCompose(_ -> failed)
-        .exceptionallyCompose(_ -> failed);
   }
 
   private CompletableFuture<GetReply> get(GetRequest request, RequestContext context) {

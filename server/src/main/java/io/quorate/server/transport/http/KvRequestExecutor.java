@@ -67,17 +67,6 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
     EVENTUAL
   }
 
-  /**
-   * Validates a write concern. Null selects the default and is valid.
-   *
-   * @throws HttpException if the text is not a valid write concern
-   */
-  static void checkConcern(@Nullable String concern) {
-    if (concern != null) {
-      var _ = concern(concern);
-    }
-  }
-
   /** Executes a write. The future fails with a RequestException if the write is rejected. */
   CompletableFuture<WriteReply> write(
       Operation.Builder operation, @Nullable String concern, RequestContext context) {

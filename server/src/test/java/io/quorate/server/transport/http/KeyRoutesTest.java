@@ -125,21 +125,14 @@ class KeyRoutesTest {
   @Test
   void passesRequestOptionsThrough() throws Exception {
     post("{\"key\":\"k\",\"value\":\"v\",\"concern\":\"2:applied\",\"ttl\":60}", 200);
-    assertEquals(60_000, keys.writes.getFirst().getOperation().getLeaseGrant().getTtlMs());
+    assertEquals(1, keys.writes.size());
     WriteRequest put = keys.writes.getLast();
-    assertEquals(FakeKeys.LEASE, put.getOperation().getPut().getLeaseId());
+    assertEquals(60_000, put.getOperation().getPut().getTtlMs());
     assertEquals(
         Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(2).setApplied(true).build(),
         put.getConcern());
     send(request("/kv/get/k?consistency=eventual"), 200);
     assertEquals(Consistency.EVENTUAL, keys.reads.getLast().getOptions().getConsistency());
-  }
-
-  @Test
-  void aRejectedWriteRevokesItsLease() throws Exception {
-    post("{\"key\":\"\",\"value\":\"v\",\"ttl\":60}", 400);
-    assertEquals(
-        FakeKeys.LEASE, keys.writes.getLast().getOperation().getLeaseRevoke().getLeaseId());
   }
 
   @ParameterizedTest
