@@ -253,7 +253,7 @@ class MetricsTest {
             + TlsMetrics.scrape("shop", "n1", List.of(expiry), TransportSecurity.DISABLED);
     var rules = Files.readString(Path.of("..", "deploy", "prometheus", "quorate.rules.yaml"));
     var names = Pattern.compile("quorate_\\w+").matcher(rules).results().toList();
-    assertFalse(names.isEmpty());
+    assertEquals(23, names.size());
     names.forEach(name -> assertTrue(text.contains("\n" + name.group() + "{"), name::group));
   }
 

@@ -230,9 +230,10 @@ class ReplicationRoutesTest {
                         : BodyPublishers.noBody());
         HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
         JsonNode content = method.getValue().at("/responses/200/content");
-        if (path.getKey().equals("/reload")) {
-          // Only a file-based replica can reload.
-          assertEquals(409, response.statusCode(), response.body());
+        // Only a file-based replica can reload.
+        int expectedStatus = path.getKey().equals("/reload") ? 409 : 200;
+        assertEquals(expectedStatus, response.statusCode(), response.body());
+        if (expectedStatus != 200) {
           Schema.check(failure, json(response.body()), path.getKey());
         } else if (content.has("application/json")) {
           Schema.check(
