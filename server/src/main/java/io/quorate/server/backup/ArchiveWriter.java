@@ -87,15 +87,14 @@ final class ArchiveWriter {
       throw notApplied(start);
     }
     if (end.isPresent() && !matchesLog(source, archive, end.get())) {
+      String problem =
+          "archive segment %s is damaged or was written by a competing primary"
+              .formatted(end.get().segment().name());
       // Skip at least one entry, so that no chain leads from those segments to the new ones.
       if (start.index() == applied.index()) {
-        throw notApplied(start);
+        throw new IOException(problem + "; archiving resumes after the next write");
       }
-      LOG.warn(
-          "archive segment {} is damaged or was written by a competing primary; the archive"
-              + " continues after {} with a new base backup",
-          end.get().segment().name(),
-          applied);
+      LOG.warn("{}; the archive continues after {} with a new base backup", problem, applied);
       return new ArchiveWriter(source, store, term, applied);
     }
     List<CatalogEntry> backups = backupsOnHistory(source, store, catalog);
