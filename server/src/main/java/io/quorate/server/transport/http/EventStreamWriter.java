@@ -126,9 +126,14 @@ final class EventStreamWriter {
     }
   }
 
-  /** Formats an event. JSON escapes line breaks, so the data always fits on one line. */
+  /**
+   * Formats an event. JSON escapes line breaks, so the data always fits on one line.
+   *
+   * <p>The ID comes last, because some clients adopt it as soon as they read it. If it came first,
+   * they would skip an event whose data was cut off by a disconnection.
+   */
   private static String format(EventSource.Event event) {
     String id = event.id().isEmpty() ? "" : "id: " + event.id() + "\n";
-    return "event: " + event.name() + "\n" + id + "data: " + Json.toText(event.data()) + "\n\n";
+    return "event: " + event.name() + "\ndata: " + Json.toText(event.data()) + "\n" + id + "\n";
   }
 }

@@ -11,7 +11,8 @@ import java.io.InputStreamReader;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Reads the server-sent events of a watch. */
@@ -28,13 +29,17 @@ final class EventReader implements AutoCloseable {
 
   /** Returns the data of the next event, after checking that its name and ID agree with it. */
   JsonNode next() throws IOException {
-    Map<String, String> fields = new HashMap<>();
+    Map<String, String> fields = new LinkedHashMap<>();
     for (String line = lines.readLine(); !line.isEmpty(); line = lines.readLine()) {
       String[] field = line.split(": ", 2);
       fields.put(field[0], field[1]);
     }
     JsonNode data = new ObjectMapper().readTree(fields.get("data"));
     assertEquals(data.path("type").asText("error"), fields.get("event"));
+    assertEquals(
+        List.of("event", "data"),
+        fields.keySet().stream().limit(2).toList(),
+        "the ID must follow the data");
     assertEquals(data.path("cursor").asText(), fields.getOrDefault("id", ""));
     return data;
   }
