@@ -23,7 +23,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLSession;
-import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
@@ -133,7 +132,7 @@ final class HttpRequestExchange {
   private <Q> CompletableFuture<HttpReply> dispatch(
       Route<Q, ?> route, Map<String, String> parameters, Caller caller) {
     RequestDecoder<Q> decoder = new RequestDecoder<>(route, parameters, request);
-    if (!route.hasBody()) {
+    if (!route.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
       return call(route, decoder, null, caller);
     }
     return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
@@ -205,11 +204,12 @@ final class HttpRequestExchange {
         : null;
   }
 
+  private boolean hasContent() {
+    return request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+  }
+
   private boolean hasNoBody() {
-    HttpFields headers = request.getHeaders();
-    return request.getLength() <= 0
-        && !headers.contains(HttpHeader.CONTENT_TYPE)
-        && !headers.contains(HttpHeader.TRANSFER_ENCODING);
+    return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
   }
 
   private CompletableFuture<byte[]> readBody() {

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Splitter;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -75,15 +76,20 @@ final class RequestDecoder<Q> {
     if (query.isEmpty()) {
       return;
     }
-    List<String> valid = new ArrayList<>();
-    route.components(Route.Location.QUERY).forEach(component -> valid.add(Json.name(component)));
-    valid.addAll(route.kind().commonParameters());
+    List<String> valid = validQueryParameters();
     for (String name : query.keySet()) {
       if (!valid.contains(name)) {
         throw HttpException.invalid(
             "unknown query parameter \"%s\"; the valid parameters are %s".formatted(name, valid));
       }
     }
+  }
+
+  private List<String> validQueryParameters() {
+    List<String> valid = new ArrayList<>();
+    route.components(Route.Location.QUERY).forEach(component -> valid.add(Json.name(component)));
+    valid.addAll(route.kind().commonParameters());
+    return valid;
   }
 
   CallOptions options() {
@@ -93,12 +99,20 @@ final class RequestDecoder<Q> {
   /**
    * Returns the request record.
    *
-   * @param body the JSON body, or null if the route has none
+   * @param body the JSON body, or null if there is none
    * @throws HttpException if the body is invalid or a required field is missing
    */
   Q decode(byte @Nullable [] body) {
-    return Json.requireComplete(
-        body == null ? parameters : merge(Json.parseBody(body, route.requestType())));
+    if (body != null && route.hasBody()) {
+      return Json.requireComplete(merge(Json.parseBody(body, route.requestType())));
+    }
+    // Ignoring a field such as "if_revision" or "dry_run" would do what the client tried to prevent.
+    if (body != null && body.length > 0 && !Json.parseBody(body, ObjectNode.class).isEmpty()) {
+      throw HttpException.invalid(
+          "%s %s takes no body; its query parameters are %s"
+              .formatted(route.method(), route.path(), validQueryParameters()));
+    }
+    return Json.requireComplete(parameters);
   }
 
   /**

@@ -295,6 +295,11 @@ class KeyApiTest {
     assertEquals(503, send(replicaUrl, "DELETE /kv/del/k").statusCode());
   }
 
+  @Test
+  void anEndpointWithoutABodyAcceptsAnEmptyObject() throws Exception {
+    assertEquals(200, send(primaryUrl, "DELETE /v1/keys/absent {}").statusCode());
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -312,6 +317,10 @@ class KeyApiTest {
         "DELETE /v1/keys/x?if_version=1&if_revision=2         | only one of",
         "DELETE /v1/keys/x?if_version=                        | if_version",
         "DELETE /v1/keys/x?if_revision=                       | unsigned 64-bit",
+        "DELETE /v1/keys/x {'if_revision':'1'}                | takes no body",
+        "DELETE /v1/keys/x [1]                                | JSON object",
+        "DELETE /v1/nodes/n2 {'dry_run':true}                 | takes no body",
+        "POST /v1/cluster/step-down {'dry_run':true}          | takes no body",
         "DELETE /v1/keys/                                     | requires a",
         "DELETE /v1/keys?prefix=                              | unbounded",
         "DELETE /v1/keys?start=a&end=                         | unbounded",
