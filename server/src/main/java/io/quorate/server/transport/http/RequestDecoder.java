@@ -9,11 +9,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the request record of a route from the path, the query string and the body. */
 final class RequestDecoder<Q> {
+  private static final List<HttpHeader> PRECONDITIONS =
+      List.of(HttpHeader.IF_MATCH, HttpHeader.IF_NONE_MATCH, HttpHeader.IF_UNMODIFIED_SINCE);
+
   private final Route<Q, ?> route;
   private final CallOptions options;
   private final Q parameters;
@@ -33,6 +37,7 @@ final class RequestDecoder<Q> {
     options = CallOptions.extract(route.kind(), query);
     if (versioned) {
       rejectUnknown(query);
+      rejectPreconditionHeaders(request);
     }
     query.putAll(pathParameters);
     parameters = Json.parseParameters(query, route.requestType());
@@ -81,6 +86,17 @@ final class RequestDecoder<Q> {
       if (!valid.contains(name)) {
         throw HttpException.invalid(
             "unknown query parameter \"%s\"; the valid parameters are %s".formatted(name, valid));
+      }
+    }
+  }
+
+  /** Rejects a write that the client believes to be conditional, although it would not be. */
+  private void rejectPreconditionHeaders(Request request) {
+    for (HttpHeader header : PRECONDITIONS) {
+      if (route.mutating() && request.getHeaders().contains(header)) {
+        throw HttpException.invalid(
+            "the %s header is not supported; make a write conditional with \"if_revision\" or \"if_absent\""
+                .formatted(header));
       }
     }
   }

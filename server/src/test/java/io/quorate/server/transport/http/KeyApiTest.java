@@ -295,6 +295,19 @@ class KeyApiTest {
     assertEquals(503, send(replicaUrl, "DELETE /kv/del/k").statusCode());
   }
 
+  @ParameterizedTest
+  @CsvSource({"If-Match, \"1\"", "If-None-Match, *"})
+  void aWriteWithAPreconditionHeaderIsRejected(String header, String value) throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create(primaryUrl + "/v1/keys/guarded"))
+            .headers("Content-Type", "application/json", header, value);
+    var put = request.PUT(BodyPublishers.ofString("{\"value\":\"v\"}")).build();
+    HttpResponse<String> response = http.send(put, BodyHandlers.ofString());
+    assertEquals(400, response.statusCode(), response.body());
+    assertTrue(response.body().contains(header + " header is not supported"), response.body());
+    assertEquals(404, http.send(request.GET().build(), BodyHandlers.ofString()).statusCode());
+  }
+
   @Test
   void anEndpointWithoutABodyAcceptsAnEmptyObject() throws Exception {
     assertEquals(200, send(primaryUrl, "DELETE /v1/keys/absent {}").statusCode());
