@@ -23,9 +23,10 @@ final class JettyListener implements AutoCloseable {
 
   /**
    * The maximum size of the request line and headers. A 4 KiB key can take three times that space
-   * when it is percent-encoded in a path.
+   * when it is percent-encoded, and a request can have two of them and a cursor or page token that
+   * contains a third. A redirect repeats the URL, so responses have the same limit.
    */
-  private static final int MAX_HEADER_BYTES = 16 << 10;
+  private static final int MAX_HEADER_BYTES = 32 << 10;
 
   /**
    * The number of threads that accept connections. Without one, Jetty accepts on the selector
@@ -122,6 +123,7 @@ final class JettyListener implements AutoCloseable {
     HttpConfiguration http = new HttpConfiguration();
     http.setSendServerVersion(false);
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
+    http.setMaxResponseHeaderSize(MAX_HEADER_BYTES);
     // Allow ambiguous URIs, because a key in the path can contain any character. This is safe
     // because routing uses the raw path and no route serves files.
     http.setUriCompliance(UriCompliance.UNSAFE);

@@ -309,6 +309,19 @@ class KeyApiTest {
   }
 
   @Test
+  void aRangeOfTheLongestKeysCanBeListedAndRedirected() throws Exception {
+    String prefix = "%C3%A9".repeat(2047);
+    for (String suffix : List.of("a", "b")) {
+      send(primaryUrl, "PUT /v1/keys/" + prefix + suffix + " {'value':'v'}");
+    }
+    String range = "/v1/keys?limit=1&start=" + prefix + "a&end=" + prefix + "z";
+    String page = text(json(send(primaryUrl, "GET " + range).body()), "next_page");
+    assertEquals(200, send(primaryUrl, "GET " + range + "&page=" + page).statusCode());
+    assertEquals(307, send(replicaUrl, "DELETE " + range).statusCode());
+    assertEquals(200, send(primaryUrl, "DELETE /v1/keys?prefix=" + prefix).statusCode());
+  }
+
+  @Test
   void anEndpointWithoutABodyAcceptsAnEmptyObject() throws Exception {
     assertEquals(200, send(primaryUrl, "DELETE /v1/keys/absent {}").statusCode());
   }
