@@ -60,6 +60,7 @@ final class ExchangeHandler extends Handler.Abstract {
 
   /**
    * Sends a JSON error for a request that Jetty rejected before routing, such as malformed HTTP.
+   * Jetty then closes the connection, so the response tells the client not to reuse it.
    */
   boolean handleError(Request request, Response response, Callback callback) {
     String reason = String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE));
@@ -67,7 +68,8 @@ final class ExchangeHandler extends Handler.Abstract {
     begin(request, response, callback)
         .fail(
             status < 500
-                ? new HttpException(status, ErrorCode.INVALID_ARGUMENT, reason)
+                ? new HttpException(
+                    status, ErrorCode.INVALID_ARGUMENT, reason, Map.of("Connection", "close"))
                 : RequestException.of(ErrorCode.INTERNAL, Outcome.UNKNOWN, reason));
     return true;
   }

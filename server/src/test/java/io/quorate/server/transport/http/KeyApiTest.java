@@ -322,6 +322,13 @@ class KeyApiTest {
   }
 
   @Test
+  void aRejectedRequestLineAnnouncesThatTheConnectionCloses() throws Exception {
+    HttpResponse<String> response = send(primaryUrl, "GET /v1/keys/a%00b");
+    assertEquals(400, response.statusCode(), response.body());
+    assertEquals("close", response.headers().firstValue("Connection").orElse(""));
+  }
+
+  @Test
   void anEndpointWithoutABodyAcceptsAnEmptyObject() throws Exception {
     assertEquals(200, send(primaryUrl, "DELETE /v1/keys/absent {}").statusCode());
   }
