@@ -178,7 +178,7 @@ class ServerEmbeddingTest {
     "moved, status 307",
     "narrow, vector of 1 dimensions",
     "verbose, response of more than",
-    "down, did not respond"
+    "down, cannot be reached"
   })
   void reportsAFailureWithoutTheKey(String model, String expected) {
     var notes =

@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -198,7 +199,10 @@ public final class EmbeddingClient {
         throw failure("returned a response of more than " + maxBytes + " bytes");
       }
       var failure =
-          failure("did not respond: " + (quotesResponses ? cause : cause.getClass().getName()));
+          failure(
+              cause instanceof ConnectException
+                  ? "cannot be reached; check the URL and that the service is running"
+                  : "did not respond: " + (quotesResponses ? cause : cause.getClass().getName()));
       throw (IOException) failure.initCause(cause);
     } finally {
       // This closes the connection if the exchange is still in progress.
