@@ -135,7 +135,7 @@ final class HttpRequestExchange {
     if (!route.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
       return call(route, decoder, null, caller);
     }
-    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody())
+    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route))
         .thenCompose(
             body -> {
               memory.grow(Json.heapBytes(body));
@@ -212,9 +212,11 @@ final class HttpRequestExchange {
     return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
   }
 
-  private CompletableFuture<byte[]> readBody() {
+  private CompletableFuture<byte[]> readBody(Route<?, ?> route) {
     String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
-    if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(JSON)) {
+    boolean isJson = type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(JSON);
+    // Some clients send a request without a body as an empty chunked one, which has no type.
+    if (!isJson && route.hasBody()) {
       throw new HttpException(
           415,
           ErrorCode.INVALID_ARGUMENT,

@@ -11,6 +11,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -329,8 +330,12 @@ class KeyApiTest {
   }
 
   @Test
-  void anEndpointWithoutABodyAcceptsAnEmptyObject() throws Exception {
+  void anEndpointWithoutABodyAcceptsAnEmptyOne() throws Exception {
     assertEquals(200, send(primaryUrl, "DELETE /v1/keys/absent {}").statusCode());
+    var chunked =
+        HttpRequest.newBuilder(URI.create(primaryUrl + "/v1/keys/absent"))
+            .method("DELETE", BodyPublishers.ofInputStream(InputStream::nullInputStream));
+    assertEquals(200, http.send(chunked.build(), BodyHandlers.ofString()).statusCode());
   }
 
   @ParameterizedTest
