@@ -122,7 +122,8 @@ final class RequestDecoder<Q> {
     if (body != null && route.hasBody()) {
       return Json.requireComplete(merge(Json.parseBody(body, route.requestType())));
     }
-    // Ignoring a field such as "if_revision" or "dry_run" would do what the client tried to prevent.
+    // Ignoring a field such as "if_revision" or "dry_run" would do what the client tried to
+    // prevent.
     if (body != null && body.length > 0 && !Json.parseBody(body, ObjectNode.class).isEmpty()) {
       throw HttpException.invalid(
           "%s %s takes no body; its query parameters are %s"
