@@ -5,32 +5,6 @@ import java.util.stream.Stream;
 
 /** A client operation on keys. */
 public sealed interface KvOperation extends Command.Operation {
-  /** Returns the individual keys that this operation may read or write, without those in ranges. */
-  default List<Bytes> keys() {
-    return switch (this) {
-      case Put put -> List.of(put.key());
-      case Delete delete -> List.of(delete.key());
-      case DeleteRange _ -> List.of();
-      case Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise) ->
-          Stream.concat(
-                  compares.stream()
-                      .filter(compare -> compare.collection().isEmpty())
-                      .map(Compare::key),
-                  Stream.concat(then.stream(), otherwise.stream())
-                      .flatMap(step -> keysOf(step).stream()))
-              .distinct()
-              .toList();
-    };
-  }
-
-  private static List<Bytes> keysOf(Step step) {
-    return switch (step) {
-      case Get get -> List.of(get.key());
-      case KvOperation operation -> operation.keys();
-      default -> List.of();
-    };
-  }
-
   /** An operation that may appear in a branch of a transaction. */
   sealed interface Step
       permits Put,

@@ -45,7 +45,6 @@ import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -239,7 +238,7 @@ final class CommandApplier {
     }
 
     /**
-     * Deletes the expired keys that a command names, as a separate operation with its own revision
+     * Deletes the expired keys that a command uses, as a separate operation with its own revision
      * and work limit. The command then finds these keys absent.
      *
      * @return false if the work limit was reached before all keys were checked
@@ -249,12 +248,16 @@ final class CommandApplier {
         return true;
       }
       batch.budget().beginOperation();
-      Iterator<Bytes> keys = operation.keys().iterator();
-      while (keys.hasNext() && !batch.budget().isExhausted()) {
-        kv.expireIfDue(keys.next());
+      boolean finished = true;
+      switch (operation) {
+        case KvOperation.Put put -> kv.expireIfDue(put.key());
+        case KvOperation.Delete delete -> kv.expireIfDue(delete.key());
+        case KvOperation.DeleteRange _ -> {}
+        case KvOperation.Transaction transaction ->
+            finished = TransactionApplier.expireKeys(transaction, batch, kv, documents);
       }
       changes.endOperation(batch, ordinal, takeRevision(), 0, 0, null);
-      return !keys.hasNext();
+      return finished;
     }
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {

@@ -13,6 +13,8 @@ import io.quorate.proto.v1.Document;
 import io.quorate.store.Batch;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,50 @@ final class TransactionApplier {
   static Result apply(
       KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
     return new TransactionApplier(batch, kv, documents).apply(transaction);
+  }
+
+  /**
+   * Deletes the expired keys that a transaction will compare, read or write. It must be called
+   * before {@link #apply} whenever a key may have expired. It reads only records that the
+   * transaction itself will read, because others could exhaust the work limit of a valid
+   * transaction.
+   *
+   * @return false if the work limit was reached before all keys were checked
+   */
+  static boolean expireKeys(
+      KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
+    return new TransactionApplier(batch, kv, documents).expireKeys(transaction);
+  }
+
+  private boolean expireKeys(KvOperation.Transaction transaction) {
+    List<KvOperation.Step> branch = transaction.then();
+    for (Compare compare : transaction.compares()) {
+      if (batch.budget().isExhausted()) {
+        return false;
+      }
+      // Evaluating a comparison deletes its key if that has expired.
+      if (!isSatisfied(compare)) {
+        branch = transaction.otherwise();
+        break;
+      }
+    }
+    var checked = new HashSet<Bytes>();
+    for (KvOperation.Step step : branch) {
+      Bytes key =
+          switch (step) {
+            case KvOperation.Put put -> put.key();
+            case KvOperation.Delete delete -> delete.key();
+            case KvOperation.Get get -> get.key();
+            default -> null;
+          };
+      if (key != null && checked.add(key)) {
+        if (batch.budget().isExhausted()) {
+          return false;
+        }
+        kv.expireIfDue(key);
+      }
+    }
+    return true;
   }
 
   private Result apply(KvOperation.Transaction transaction) {
@@ -125,7 +171,7 @@ final class TransactionApplier {
               document.getCreateRevision(),
               0);
     }
-    KeyValue record = kv.get(compare.key());
+    KeyValue record = kv.getOrExpire(compare.key());
     if (compare.target() == Compare.Target.VALUE) {
       Bytes expected = compare.requiredValue();
       return record != null && isSatisfied(compare.relation(), record.value().compareTo(expected));

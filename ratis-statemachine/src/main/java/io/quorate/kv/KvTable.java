@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
  * a key that is deleted and recreated within one entry; see {@link DeletedRecordVersions}.
  *
- * <p>Puts, deletes and comparisons do not check whether a key's time to live has passed. The caller
+ * <p>Puts, deletes and gets do not check whether a key's time to live has passed. The caller
  * removes such keys first with {@link #expireIfDue}, because an expiry has a revision of its own.
  */
 public final class KvTable {
@@ -113,6 +113,16 @@ public final class KvTable {
     if (old != null && old.ttlMs() <= 0) {
       discard(old, true);
     }
+  }
+
+  /** Returns the record of a key, or deletes it and returns null if its time to live has passed. */
+  public @Nullable KeyValue getOrExpire(Bytes key) {
+    KeyValue record = get(key);
+    if (record == null || record.ttlMs() > 0) {
+      return record;
+    }
+    discard(record, true);
+    return null;
   }
 
   /** Deletes expired keys, earliest first, up to the command's limit and the work limit. */

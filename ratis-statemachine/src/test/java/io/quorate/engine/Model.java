@@ -169,15 +169,39 @@ final class Model {
   }
 
   private AppliedCommand run(ProposedCommand proposed, int ordinal) {
-    if (proposed.command() instanceof KvOperation operation
-        && keys.values()
-            .removeIf(record -> record.ttlMs() <= 0 && operation.keys().contains(record.key()))) {
+    int keysBefore = keys.size();
+    expireKeysOf(proposed.command());
+    if (keys.size() < keysBefore) {
       revision++;
     }
     changed = false;
     Result result = execute(proposed, ordinal);
     boolean hasRevision = revision != 0 && changed && !(result instanceof Result.Rejected);
     return new AppliedCommand(result, index, false, hasRevision ? ++revision : 0);
+  }
+
+  /** Removes the expired keys that a command, or a step of a transaction, is about to use. */
+  private void expireKeysOf(Object operation) {
+    switch (operation) {
+      case KvOperation.Put put -> expireIfDue(put.key());
+      case KvOperation.Delete delete -> expireIfDue(delete.key());
+      case KvOperation.Get get -> expireIfDue(get.key());
+      case KvOperation.Transaction transaction -> {
+        boolean succeeded = true;
+        for (Compare compare : transaction.compares()) {
+          if (succeeded) {
+            expireIfDue(compare.key());
+            succeeded = isSatisfied(compare);
+          }
+        }
+        (succeeded ? transaction.then() : transaction.otherwise()).forEach(this::expireKeysOf);
+      }
+      default -> {}
+    }
+  }
+
+  private void expireIfDue(Bytes key) {
+    keys.computeIfPresent(key, (_, record) -> record.ttlMs() <= 0 ? null : record);
   }
 
   private Result expireKeys(int limit) {

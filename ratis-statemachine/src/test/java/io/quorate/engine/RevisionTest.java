@@ -30,6 +30,7 @@ import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -244,6 +245,28 @@ class RevisionTest extends EngineFixture {
     Change expiry = changes().get(1);
     assertTrue(expiry.getExpired() && expiry.getLast());
     assertEquals(3, expiry.getRevision());
+  }
+
+  @Test
+  void aDueKeyDoesNotChargeATransactionForKeysThatItSkips() {
+    var value = Bytes.wrap(new byte[1 << 20]);
+    var compares = new ArrayList<Compare>();
+    var deletes = new ArrayList<KvOperation.Step>();
+    compares.add(new Compare(KEY, Compare.Target.VERSION, Compare.Relation.EQUAL, 1, null));
+    for (int i = 0; i < 40; i++) {
+      Bytes key = Bytes.utf8("large" + i);
+      revisions(new KvOperation.Put(key, value));
+      compares.add(new Compare(key, Compare.Target.VERSION, Compare.Relation.EQUAL, 1, null));
+      deletes.add(new KvOperation.Delete(key));
+    }
+    revisions(putWithTtl(KEY, 5));
+    driver.timeMs += 5;
+    var transaction =
+        new KvOperation.Transaction(compares, deletes, List.of(new KvOperation.Get(KEY)));
+    assertEquals(
+        new Result.TransactionDone(false, List.of(new Result.Found(null))),
+        driver.run(transaction));
+    assertTrue(get().isEmpty());
   }
 
   @Test
