@@ -46,6 +46,16 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
         : name;
   }
 
+  /**
+   * Returns the owner to which per-client limits charge this request: {@code user NAME}, or {@code
+   * host ADDRESS} if the caller is not a user.
+   */
+  public String limitKey() {
+    String user = principal.user();
+    int port = name.lastIndexOf(':');
+    return user.isEmpty() ? "host " + (port < 0 ? name : name.substring(0, port)) : "user " + user;
+  }
+
   /** Returns the verified identity in the form in which it is forwarded to another node. */
   public DelegatedCaller delegate() {
     return DelegatedCaller.newBuilder()

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ReleaseLockReply;
 import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestContext;
@@ -18,19 +19,16 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
 /** The entry point for lock requests on a node, shared by gRPC and HTTP. Thread-safe. */
 public final class LockService implements LockApi, AutoCloseable {
   private static final int MAX_WAIT_MS = 60_000;
   private static final int MAX_VALUE_BYTES = 4096;
-  private static final int MAX_CALLS = 10_000;
-  private static final int RETRY_AFTER_MS = 100;
 
   private final KvApi kv;
   private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
   private final LockQueues queues;
-  private final Semaphore calls = new Semaphore(MAX_CALLS);
+  private final AcquisitionLimiter limiter = new AcquisitionLimiter();
 
   /**
    * Creates the service.
@@ -51,19 +49,15 @@ public final class LockService implements LockApi, AutoCloseable {
           validate(request);
           var acquisition = new Acquisition(request, new LockStore(kv, context), queues);
           var reply = new CompletableFuture<AcquireLockReply>();
-          threads.execute(() -> run(acquisition, reply));
+          // The executor rejects a task only after close(), when the count no longer matters.
+          limiter.acquire(context.caller());
+          threads.execute(() -> run(acquisition, context.caller(), reply));
           return reply;
         });
   }
 
-  private void run(Acquisition acquisition, CompletableFuture<AcquireLockReply> reply) {
-    if (!calls.tryAcquire()) {
-      reply.completeExceptionally(
-          RequestException.overloaded(
-              RETRY_AFTER_MS,
-              "this node has reached its limit of " + MAX_CALLS + " lock requests"));
-      return;
-    }
+  private void run(
+      Acquisition acquisition, Caller caller, CompletableFuture<AcquireLockReply> reply) {
     Thread thread = Thread.currentThread();
     NodeThreads.whenDone(
         reply,
@@ -77,7 +71,7 @@ public final class LockService implements LockApi, AutoCloseable {
     } catch (RuntimeException e) {
       reply.completeExceptionally(e);
     } finally {
-      calls.release();
+      limiter.release(caller);
     }
   }
 

@@ -31,7 +31,7 @@ final class WatchLimiter {
    */
   synchronized Runnable acquire(Caller caller) {
     String connection = caller.name();
-    String client = clientOf(caller);
+    String client = caller.limitKey();
     // The node's own watches, which serve the waiters of locks, belong to many clients.
     if (caller.origin() != Caller.Origin.SELF) {
       check(
@@ -59,15 +59,6 @@ final class WatchLimiter {
 
   synchronized int open() {
     return connections.size();
-  }
-
-  /** Returns the caller's user, or its host if it has none. */
-  private static String clientOf(Caller caller) {
-    String user = caller.principal().user();
-    int port = caller.name().lastIndexOf(':');
-    return user.isEmpty()
-        ? "host " + (port < 0 ? caller.name() : caller.name().substring(0, port))
-        : "user " + user;
   }
 
   private static void check(String owner, int open, int limit, String setting) {

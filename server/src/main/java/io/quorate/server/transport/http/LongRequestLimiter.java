@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class LongRequestLimiter {
   private final int maxTotal;
 
-  /** The open requests by user name, or by IP address for clients without credentials. */
+  /** The open requests by {@link Caller#limitKey}. */
   @GuardedBy("this")
   private final Multiset<String> open = HashMultiset.create();
 
@@ -31,8 +31,7 @@ final class LongRequestLimiter {
    * @throws HttpException with status 429 if the client or the node has reached its limit
    */
   synchronized Authorizer.Registration open(Caller caller) {
-    String user = caller.principal().name();
-    String client = user.isEmpty() ? caller.name().replaceFirst(":[0-9]+$", "") : "user " + user;
+    String client = caller.limitKey();
     if (open.count(client) >= maxTotal / 2) {
       throw limitReached(client, maxTotal / 2);
     }
