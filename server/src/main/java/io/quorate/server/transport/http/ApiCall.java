@@ -100,6 +100,11 @@ final class ApiCall {
             });
   }
 
+  /** Cancels a wait if the client disconnects. The handler must return the resulting future. */
+  <T> CompletableFuture<T> cancelOnDisconnect(CompletableFuture<T> wait) {
+    return DisconnectMonitor.start(request, wait, () -> setResponseHeader("Connection", "close"));
+  }
+
   /** Returns the URL of this request on the node with the given HTTP address. */
   String urlAt(String address) {
     boolean tls =

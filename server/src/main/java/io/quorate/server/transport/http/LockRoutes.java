@@ -100,9 +100,12 @@ record LockRoutes(Supplier<LockApi> locks, LongRequestLimiter limiter) {
             .setValue(Objects.requireNonNullElse(value, ByteString.EMPTY))
             .setWaitMs((int) JsonFields.inRange("wait_ms", waitMs, 0, MAX_WAIT_MS))
             .build();
-    Authorizer.Registration slot =
-        waitMs == 0 ? Authorizer.Registration.NONE : limiter.open(call.context().caller());
-    return AsyncCalls.call(() -> locks.get().acquire(request, call.context()))
+    if (waitMs == 0) {
+      return locks.get().acquire(request, call.context()).thenApply(AcquireLockResponse::of);
+    }
+    Authorizer.Registration slot = limiter.open(call.context().caller());
+    return call.cancelOnDisconnect(
+            AsyncCalls.call(() -> locks.get().acquire(request, call.context())))
         .whenComplete((_, _) -> slot.close())
         .thenApply(AcquireLockResponse::of);
   }

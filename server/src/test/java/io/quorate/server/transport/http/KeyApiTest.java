@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import static io.quorate.server.transport.http.OpenApiClient.json;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +14,7 @@ import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -237,6 +239,44 @@ class KeyApiTest {
     try (var events = watch(primaryUrl, "key=" + holderKey + "&after=" + text(held, "token"))) {
       assertFields("{'type':'delete'}", events.nextChange());
     }
+  }
+
+  @Test
+  void aLockWaitEndsWhenItsClientDisconnects() throws Exception {
+    try (Socket socket = waitForHeldLock("disconnected", 60_000)) {
+      socket.shutdownOutput();
+      String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+      assertTrue(response.startsWith("HTTP/1.1 504"), response);
+      assertTrue(response.contains("the wait was canceled"), response);
+    }
+  }
+
+  @Test
+  void aRequestThatIsPipelinedBehindALockWaitDoesNotCancelIt() throws Exception {
+    try (Socket socket = waitForHeldLock("pipelined", 1_500)) {
+      String probe = "GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+      socket.getOutputStream().write(probe.getBytes(UTF_8));
+      String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+      assertTrue(response.startsWith("HTTP/1.1 200"), response);
+      assertTrue(response.contains("\"acquired\":false"), response);
+    }
+  }
+
+  /** Acquires a lock, and returns a connection on which another lease is waiting for it. */
+  private Socket waitForHeldLock(String name, int waitMs) throws Exception {
+    String holder = text(primary.call("grantLease", "{'ttl_ms':600000}"), "id");
+    String waiter = text(primary.call("grantLease", "{'ttl_ms':600000}"), "id");
+    primary.call("acquireLock", "{'name':'%s','lease':'%s'}".formatted(name, holder));
+    String body = "{\"lease\":\"%s\",\"wait_ms\":%d}".formatted(waiter, waitMs);
+    String head =
+        "PUT /v1/locks/%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+            .formatted(name, body.length());
+    URI address = URI.create(primaryUrl);
+    var socket = new Socket(address.getHost(), address.getPort());
+    socket.setSoTimeout(20_000);
+    socket.getOutputStream().write((head + body).getBytes(UTF_8));
+    await().until(() -> send(primaryUrl, "GET /v1/keys?prefix=" + name).body().contains(waiter));
+    return socket;
   }
 
   /** Grants a lease, and returns the unterminated JSON of a lock request with it. */
