@@ -31,6 +31,14 @@ public interface WatchApi {
     @Nullable WatchResponse poll();
 
     /**
+     * Like {@link #poll}, but for a consumer that is short of memory. Returns null, and no progress
+     * mark, if the next event is larger than {@code maxBytes} or must be read from disk.
+     *
+     * @param maxBytes the maximum serialized size of the response's events
+     */
+    @Nullable WatchResponse pollRecent(int maxBytes);
+
+    /**
      * Sets the listener that runs when {@link #poll} may have a new result. It is only guaranteed
      * to run after {@code poll} has returned null, so set it first and then poll until the result
      * is null. The listener runs on a shared thread and must only hand the work to another thread.

@@ -256,7 +256,15 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
 
       @Override
       public @Nullable WatchResponse poll() {
-        WatchResponse response = stream.poll();
+        return authorize(stream.poll());
+      }
+
+      @Override
+      public @Nullable WatchResponse pollRecent(int maxBytes) {
+        return authorize(stream.pollRecent(maxBytes));
+      }
+
+      private @Nullable WatchResponse authorize(@Nullable WatchResponse response) {
         if (response != null && (authorizer.policy() != checked.policy || nextCheck.isPast())) {
           checked = checkAgain(WATCH, request, checked);
           nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);

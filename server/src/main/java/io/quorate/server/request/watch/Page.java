@@ -1,5 +1,6 @@
 package io.quorate.server.request.watch;
 
+import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,27 @@ record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
   static Page snapshotComplete(WatchCursor end) {
     return new Page(
         finish(WatchResponse.newBuilder().setSnapshotComplete(true), end), end, OVERHEAD_BYTES);
+  }
+
+  /** Returns a page with the events that fit in the serialized size, or null if none does. */
+  @Nullable Page truncate(int maxBytes) {
+    if (response == null || heapBytes <= maxBytes) {
+      return this;
+    }
+    WatchResponse.Builder part = WatchResponse.newBuilder();
+    int bytes = 0;
+    for (WatchEvent event : response.getEventsList()) {
+      bytes += event.getSerializedSize();
+      if (bytes > maxBytes) {
+        break;
+      }
+      part.addEvents(event);
+    }
+    if (part.getEventsCount() == 0) {
+      return null;
+    }
+    WatchCursor last = WatchCursor.decode(part.getEventsList().getLast().getCursor());
+    return new Page(finish(part, last), last, heapBytes);
   }
 
   /** Sets the position of a response and builds it. */

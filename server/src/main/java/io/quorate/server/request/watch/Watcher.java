@@ -17,6 +17,8 @@ final class Watcher implements WatchStream {
   /** Slightly less than the promised second, because the dispatcher checks it periodically. */
   private static final long PROGRESS_NANOS = Duration.ofMillis(850).toNanos();
 
+  private static final int UNLIMITED = -1;
+
   /** The parts that the watchers of a node share. */
   record Shared(
       String nodeName,
@@ -38,7 +40,7 @@ final class Watcher implements WatchStream {
   private volatile boolean loading;
   private volatile long lastResponseNanos = System.nanoTime();
 
-  /** The position of the last response or later. Written only by {@link #poll}. */
+  /** The position of the last response or later. Written only by {@link #next}. */
   private volatile WatchCursor cursor;
 
   @GuardedBy("this")
@@ -77,7 +79,16 @@ final class Watcher implements WatchStream {
   }
 
   @Override
-  public synchronized @Nullable WatchResponse poll() {
+  public @Nullable WatchResponse poll() {
+    return next(UNLIMITED);
+  }
+
+  @Override
+  public @Nullable WatchResponse pollRecent(int maxBytes) {
+    return next(maxBytes);
+  }
+
+  private synchronized @Nullable WatchResponse next(int maxBytes) {
     // Read the position first. If the watch ends, the position may belong to later watches.
     WatchCursor dispatched = shared.dispatcher.dispatched();
     RequestException error = failure.get();
@@ -88,11 +99,20 @@ final class Watcher implements WatchStream {
       return null;
     }
     WatchResponse response;
-    if (established) {
-      response = nextEvents(dispatched);
-    } else {
+    if (!established) {
       established = true;
       response = Page.finish(WatchResponse.newBuilder().setNode(shared.nodeName), cursor);
+    } else if (maxBytes == UNLIMITED) {
+      response = nextEvents(dispatched);
+    } else {
+      Page recent = feed.read(cursor, dispatched);
+      Page page = recent == null ? null : recent.truncate(maxBytes);
+      if (page == null) {
+        // Without progress marks, the client notices the delay and can move to another node.
+        return null;
+      }
+      cursor = page.end();
+      response = page.response();
     }
     long now = System.nanoTime();
     if (response == null && now - lastResponseNanos >= PROGRESS_NANOS) {

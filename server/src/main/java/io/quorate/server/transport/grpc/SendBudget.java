@@ -22,7 +22,7 @@ final class SendBudget {
     this.limitBytes = limitBytes;
   }
 
-  /** Returns whether a stream may send a response. If not, {@link #wakeNext} signals it later. */
+  /** Returns whether a stream may send a full page. If not, {@link #wakeNext} signals it later. */
   synchronized boolean admit(CoalescingSerialTask stream) {
     if (bytes < limitBytes && (waiting.isEmpty() || waiting.getFirst().equals(stream))) {
       waiting.remove(stream);

@@ -15,6 +15,12 @@ import org.jspecify.annotations.Nullable;
  * costs one wake-up and one flush.
  */
 final class WatchCall {
+  /**
+   * The size of a response that a stream may send although its connection's budget is exhausted, so
+   * that stalled streams do not block the others. A stream that stalls holds at most one.
+   */
+  private static final int SMALL_RESPONSE_BYTES = 8 << 10;
+
   private final SingleRequestCall<WatchResponse> exchange;
   private final ServerCallStreamObserver<WatchResponse> responses;
   private final GrpcErrorMapper errors;
@@ -81,8 +87,9 @@ final class WatchCall {
 
   private void send(WatchStream source) {
     try {
-      while (responses.isReady() && budget.admit(task)) {
-        WatchResponse response = source.poll();
+      while (responses.isReady()) {
+        WatchResponse response =
+            budget.admit(task) ? source.poll() : source.pollRecent(SMALL_RESPONSE_BYTES);
         if (response == null) {
           return;
         }

@@ -93,7 +93,7 @@ public final class WatchedState implements AutoCloseable {
 
   /** Applies operations that are given in the protobuf text format. */
   @CanIgnoreReturnValue
-  ConsistencyToken write(String... operations) {
+  public ConsistencyToken write(String... operations) {
     return apply(
         Stream.of(operations)
             .map(text -> OperationCodec.decode(parse(text, Operation.class)))

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -148,10 +149,21 @@ class WatchServiceTest {
     soon(() -> healthy.events.get() == 4);
     assertEquals(4 + 32, node.watches.eventsSent(), "a connection buffers 32 MiB");
 
+    // Small events still arrive on that connection, even if together they exceed a small response.
+    var neighbor = new Call(channel, "prefix: 'b/'", Integer.MAX_VALUE);
+    neighbor.awaitAnswer();
+    node.write(
+        IntStream.range(0, 20)
+            .mapToObj(i -> "put { key: 'b/%d' value: '%s' }".formatted(i, "v".repeat(1_000)))
+            .toArray(String[]::new));
+    node.put("b/large", "v".repeat(10_000));
+    soon(() -> neighbor.events.get() == 20);
+
     // The streams that wait for the budget proceed when others read or are canceled.
     stalled.subList(0, 55).forEach(call -> call.call.cancel("done", null));
     stalled.subList(55, 60).forEach(call -> call.call.request(Integer.MAX_VALUE));
     soon(() -> stalled.subList(55, 60).stream().allMatch(call -> call.events.get() == 4));
+    soon(() -> neighbor.events.get() == 21);
   }
 
   @Test

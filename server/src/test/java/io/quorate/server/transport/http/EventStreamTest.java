@@ -75,6 +75,11 @@ class EventStreamTest {
     }
 
     @Override
+    public @Nullable WatchResponse pollRecent(int maxBytes) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void onAvailable(Runnable listener) {
       this.listener = listener;
     }
