@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param document for a change to a document, the document without its vector; for a removal, the
  *     metadata is omitted too
  * @param revision the revision of the write, which all events of one transaction share; for a
- *     marker, the revision of the cluster's last write that is complete at that position
+ *     marker, the revision of the cluster's last write that is complete at that position, or 0 for
+ *     a progress mark during a snapshot
  * @param lastInTransaction whether this is the last event of its transaction that matches the
  *     watch; true for a write outside a transaction, and false for a marker
  * @param snapshot whether the event reports existing data instead of a change

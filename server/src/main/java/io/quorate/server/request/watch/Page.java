@@ -68,8 +68,12 @@ record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
     return new Page(finish(part, last), last, heapBytes);
   }
 
-  /** Sets the position of a response and builds it. */
+  /**
+   * Sets the position of a response and builds it. The revision is 0 during a snapshot, because the
+   * client does not yet have the complete state of any revision.
+   */
   static WatchResponse finish(WatchResponse.Builder response, WatchCursor cursor) {
-    return response.setCursor(cursor.encode()).setRevision(cursor.revision()).build();
+    long revision = cursor.snapshotKey() == null ? cursor.revision() : 0;
+    return response.setCursor(cursor.encode()).setRevision(revision).build();
   }
 }

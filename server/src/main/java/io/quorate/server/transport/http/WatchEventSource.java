@@ -56,7 +56,9 @@ final class WatchEventSource implements EventSource {
   /** The data of a progress or snapshot_complete event. */
   record WatchMark(
       @JsonPropertyDescription("progress or snapshot_complete") String type,
-      @JsonPropertyDescription("the revision up to which all matching changes have been sent")
+      @JsonPropertyDescription(
+              "the revision up to which all matching changes have been sent; 0 until a snapshot is"
+                  + " complete")
           String revision,
       @JsonPropertyDescription("the name of the node, in the first event only")
           @Nullable String node,

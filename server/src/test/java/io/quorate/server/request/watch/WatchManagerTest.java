@@ -432,6 +432,22 @@ class WatchManagerTest {
   }
 
   @Test
+  void aWatchReportsNoRevisionUntilItsSnapshotIsComplete() {
+    WatchedState node = node();
+    node.put("a/1", "v");
+    TestWatch watch = watch(node, PREFIX + SNAPSHOT);
+    assertEquals(0, watch.first.getRevision());
+    WatchEvent event = watch.events(1).getFirst();
+    TestWatch resumed = watch(node, PREFIX + at(event.getCursor()));
+    WatchResponse response = resumed.first;
+    while (!response.getSnapshotComplete()) {
+      assertEquals(0, response.getRevision());
+      response = resumed.next();
+    }
+    assertEquals(event.getRevision(), response.getRevision());
+  }
+
+  @Test
   void aStalledSnapshotReleasesItsViewAndStillCompletes() {
     WatchedState node = node(new Tuning(1 << 20, Duration.ofMillis(200), LONG));
     putMany(node, "a/", 0, 1_000);
